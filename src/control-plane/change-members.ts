@@ -1,5 +1,6 @@
 // Edits a control plane declaration to retire or add a node, and builds the declaration used to reach retired nodes.
 
+import { advice, quorate } from "../core/advice";
 import { inputError } from "../core/errors";
 import { memoized } from "../core/memoized";
 import { hostOfUrl } from "../core/url";
@@ -66,5 +67,7 @@ export const withRetiredNodes = memoized((controlPlane: ControlPlaneDeclaration)
 
 function requireEtcd({ etcd }: ControlPlaneDeclaration): EtcdDeclaration {
   if (etcd !== undefined) return etcd;
-  throw inputError("cannot change etcd members: etcd is not declared", { hint: "run `quorate capture` to declare it" });
+  throw inputError("cannot change etcd members: etcd is not declared", {
+    hint: advice`run ${quorate("capture")} to declare it`,
+  });
 }

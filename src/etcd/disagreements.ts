@@ -1,6 +1,6 @@
 // Compares etcd's effective settings on a node with the declaration.
 
-import { advice, configKey, quorate } from "../core/advice";
+import { type Advice, advice, configKey, quorate } from "../core/advice";
 import { includesUrl, mayServe } from "../core/url";
 import { directoryMismatch } from "./directories";
 import type { EffectiveSettings, ObservedSettings } from "./effective-settings";
@@ -79,7 +79,7 @@ export function findNewDisagreement(
   before: EffectiveSettings,
   after: EffectiveSettings,
   subject: string,
-): EtcdObstacle | undefined {
+): { readonly detail: string; readonly nextStep: Advice } | undefined {
   const all = [...comparisons, ...listenerComparisons];
   for (const { field, flag, compare } of identityFlags.flatMap((name) => all.filter((own) => own.flag === name))) {
     const check = (own: EffectiveSettings): string | undefined =>

@@ -56,7 +56,13 @@ export class ResourceContexts {
       status: (message) => this.engineLog.log(urn, "info", mask(message), true),
       isSecret: (path) => known.some((properties) => hasSecretAt(properties, path)),
       isCancelled: this.isCancelled,
-      isHandWritten: configKeys !== undefined && isHandWritten((key) => configKeys.includes(key), ".", nameOf(urn)),
+      audience: {
+        isHandWritten: configKeys !== undefined && isHandWritten((key) => configKeys.includes(key), ".", nameOf(urn)),
+        isPulumi: configKeys !== undefined && (run === undefined || run.order.isHistoryOnly === true),
+        command: requested === undefined ? "up" : "restore",
+        accept: run?.order.accept,
+        showsPlan: true,
+      },
       ignoreChanges,
       probeTimeoutSeconds: run?.order.probeTimeoutSeconds,
       // A refresh must not act on a consent, for example by recording a new cluster. Its refusal is what brings the update about.

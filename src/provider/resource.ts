@@ -2,6 +2,7 @@
 // system cannot be observed. Each resource kind adds how to observe and converge (repair). server.ts exposes the resources over gRPC.
 
 import type { z } from "zod";
+import type { Audience } from "../core/advice";
 import { type CheckedInputs, checkInputs } from "../core/check-inputs";
 import type { Clock } from "../core/clock";
 import { isRecoveryError } from "../core/errors";
@@ -26,8 +27,8 @@ export interface ResourceContext {
   isSecret(path: string): boolean;
   /** True once the operator has asked to stop. */
   isCancelled(): boolean;
-  /** True if a hand-written program declares the resource, and not the stack's configuration. */
-  readonly isHandWritten?: boolean;
+  /** The reader of next steps. Default: `quorate up` on a stack config file. */
+  readonly audience?: Audience;
   /** The paths of the resource option `ignoreChanges`. Set only in an update. */
   readonly ignoreChanges?: readonly string[] | undefined;
   /** Shows each drifted part in its own row. Set only in a preview that the Pulumi CLI prints. */

@@ -17,7 +17,7 @@ describe("the command that adds a certificate as an etcd user", () => {
     const certificates = [{ role: "client", path: "/c.crt", state: "readable", names: [], pem }] as const;
     const read = { kind: "failed", failure: "denied", message: "etcdserver: permission denied" } as const;
     const found = find(members({ etcd: { read, certificates } })).find(({ code }) => code === "etcd-authentication-on");
-    expect(found?.nextStep)
+    expect(found?.nextStep.toString())
       .to.match(/export ETCDCTL_USER=.* nsenter .* -samefile \/var\/lib\/etcd\/member\/snap\/db .* user add admin/)
       .and.not.contain("--user");
   });
@@ -34,7 +34,11 @@ describe("an etcdctl command for a member with its own paths", () => {
     const certificates = [{ role: "peer", path: "/peer", state: "readable", names: [], pem }] as const;
     const read = { kind: "failed", failure: "denied", message: "etcdserver: permission denied" } as const;
     const node = observed("cp-0", [], members({ etcd: { read, certificates } }).change);
-    expect(findCauses([node], [], "/m", etcd).find(({ code }) => code === "etcd-authentication-on")?.nextStep)
+    expect(
+      findCauses([node], [], "/m", etcd)
+        .find(({ code }) => code === "etcd-authentication-on")
+        ?.nextStep.toString(),
+    )
       .to.match(/ \/opt\/bin\/etcdctl .* --cacert=\/ca --cert=\/peer --key=\/key .* user add peer/)
       .and.not.contain("--user");
   });

@@ -336,7 +336,7 @@ describe("findCauses", () => {
       const [first] = find(shown);
       expect(first?.code, JSON.stringify(find(shown), undefined, 1)).to.equal(code);
       if (mentions !== undefined) expect(first?.cause).to.match(mentions);
-      expect(first?.nextStep).to.be.a("string").that.is.not.empty;
+      expect(first?.nextStep.toString()).to.be.a("string").that.is.not.empty;
       expectWording([first?.cause, `next: ${first?.nextStep}`]);
     });
 
@@ -352,7 +352,7 @@ describe("findCauses", () => {
     );
     const clues = { certificates: { ...healthy.certificates, kubeconfigs } };
     const [first] = find({ ...cases["kubeconfig-elsewhere"], clues });
-    expect(first?.nextStep).to.match(/^fix `server` in \/etc\/kubernetes\/scheduler\.conf/);
+    expect(first?.nextStep.toString()).to.match(/^fix `server` in \/etc\/kubernetes\/scheduler\.conf/);
   });
 
   it("has a test case for every cause", () => {
@@ -442,7 +442,7 @@ describe("certificate causes", () => {
     own = new TestCa("etcd-ca");
     const host = seen({ hostName: "cp-0", kubeletNodeName: "cp-0", timeSeconds: Math.floor(Date.now() / 1000) + 60 });
     const [found] = shown(certificate, publicKey, { host });
-    expect(found?.nextStep).to.contain("certificates-ca-replaced");
+    expect(found?.nextStep.toString()).to.contain("certificates-ca-replaced");
     expectWording([found?.cause ?? "", found?.nextStep ?? ""]);
   });
 
@@ -461,7 +461,7 @@ describe("certificate causes", () => {
       clues: { certificates: { ...healthy.certificates, certificates, keys: [{ path: `${pki}/c.key`, publicKey }] } },
     });
     expect(found.map(({ code }) => code)).to.deep.equal(["certificate-flag-wrong"]);
-    expect(found[0]?.nextStep).to.contain(`--etcd-cafile=${pki}/etcd/ca.crt`);
+    expect(found[0]?.nextStep.toString()).to.contain(`--etcd-cafile=${pki}/etcd/ca.crt`);
   });
 
   it("report a certificate that has expired according to the node's clock", () => {
@@ -496,7 +496,7 @@ describe("kubeadm's certificates that expired together", () => {
     }).filter(({ code }) => code === "certificate-expired");
     expect(expired).to.have.length(1);
     expect(expired[0]?.evidence).to.contain("controller-manager.conf").and.to.contain("scheduler.conf");
-    expect(expired[0]?.nextStep).to.contain("kubeadm certs renew all");
+    expect(expired[0]?.nextStep.toString()).to.contain("kubeadm certs renew all");
   });
 });
 
@@ -545,7 +545,7 @@ describe("etcd as a systemd unit", () => {
     const files = [{ path: "/etc/etcd/c.crt", kind: "missing" as const }];
     const [first] = find({ change, clues: { ...unit("etcd", logLine), servers: serving("10.0.0.10"), files } });
     expect(first).to.include({ code: "file-missing", about: "etcd" });
-    expect(first?.nextStep).to.contain("/etc/etcd/c.crt").and.to.contain("/etc/etcd.env");
+    expect(first?.nextStep.toString()).to.contain("/etc/etcd/c.crt").and.to.contain("/etc/etcd.env");
     expectWording(first?.nextStep);
     const [second] = find({ change, clues: { ...unit("etcd", "it ended"), servers: serving("10.9.8.7") } });
     expect(second).to.include({ code: "address-missing", about: "etcd" });

@@ -22,7 +22,7 @@ import {
 
 const causesIn = (evidence: NodeEvidence) => find(evidence).filter(({ code }) => code?.startsWith("etcd-"));
 const placesOf = (evidence: NodeEvidence) => causesIn(evidence).map(({ where, code }) => `${where} ${code}`);
-const nextStepOf = (evidence: NodeEvidence) => causesIn(evidence)[0]?.nextStep;
+const nextStepOf = (evidence: NodeEvidence) => causesIn(evidence)[0]?.nextStep.toString();
 const leaseLost = { containers: [exitedContainer("kube-scheduler", "leaderelection lost")] };
 
 describe("etcd's disk", () => {

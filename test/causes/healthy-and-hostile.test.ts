@@ -141,7 +141,7 @@ describe("doctor", () => {
       node("cp-2", { pods: [...servers, pod(evil)] }),
     ]);
     expect(found.some(({ code }) => code === "disk-full")).to.equal(true);
-    const commands = found.flatMap(({ nextStep = "" }) => nextStep.match(/`[^`]*`/g) ?? []);
+    const commands = found.flatMap(({ nextStep = "" }) => String(nextStep).match(/`[^`]*`/g) ?? []);
     expect(commands.join()).to.contain("evil");
     // A shell executes nothing between single quotes.
     for (const command of commands)

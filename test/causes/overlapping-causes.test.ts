@@ -52,7 +52,7 @@ describe("a fault that fits several rules", () => {
       },
     });
     expect(found.map(({ code }) => code)).to.deep.equal(["name-unknown"]);
-    expect(found[0]?.nextStep).to.contain("/etc/kubernetes/kubelet.conf to https://10.0.0.10:6443");
+    expect(found[0]?.nextStep.toString()).to.contain("/etc/kubernetes/kubelet.conf to https://10.0.0.10:6443");
   });
 
   it("is a missing input file, also if the server fails before it opens the file", () => {
@@ -71,6 +71,6 @@ describe("a fault that fits several rules", () => {
   it("names the kubelet's reservations if they exceed the machine", () => {
     const error = 'invalid Node Allocatable configuration. Resource "cpu" has a reservation of 5 but capacity of 2';
     const [first] = find({ change: down("kubelet"), clues: unit("kubelet", error) });
-    expect(first?.nextStep).to.contain("kubeReserved");
+    expect(first?.nextStep.toString()).to.contain("kubeReserved");
   });
 });

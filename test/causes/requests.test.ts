@@ -136,7 +136,7 @@ describe("the API checks", () => {
       change: { api: api({ endpoint: down, "kubelet-lease": down, node: down }) },
     });
     expect(found.map(({ code }) => code)).to.deep.equal(["endpoint-unreachable"]);
-    expect(found[0]?.nextStep).to.contain("systemctl enable --now haproxy");
+    expect(found[0]?.nextStep.toString()).to.contain("systemctl enable --now haproxy");
   });
 
   it("name the webhook, not the network error that it quotes or the leases that expire because of it", () => {
@@ -154,7 +154,9 @@ describe("the API checks", () => {
   it("name a webhook that fails the requests of other clients, but none of the checks", () => {
     const lines = [25, 2].map((age) => logLine("kube-apiserver", `failing closed: ${webhookError}`, age));
     expect(codes({}, lines)).to.deep.equal(["webhook-unavailable"]);
-    expect(find({ change: { api: api({}, lines) } })[0]?.nextStep).to.match(/^if you have just fixed the webhook/);
+    expect(find({ change: { api: api({}, lines) } })[0]?.nextStep.toString()).to.match(
+      /^if you have just fixed the webhook/,
+    );
   });
 
   it("name a scheduler that has lost its permissions but keeps its lease", () => {

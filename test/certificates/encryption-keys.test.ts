@@ -363,7 +363,7 @@ describe("encryption keys", () => {
       const changed = observeAfter("encryption key2 key1");
       changed.files.value.readers = [{ service: "kube-apiserver", startedAtSeconds: afterChange }];
       const { nextStep } = objectToEncryption(factsOf([changed]), "cp-0", encryptionPath);
-      expect(nextStep).to.contain(materialOf(changed).ids[0]);
+      expect(nextStep.toString()).to.contain(materialOf(changed).ids[0]);
     });
 
     it("are first declared as unverified unless proven, so `up` does not use them [guard: declare-unproven-encryption]", () => {

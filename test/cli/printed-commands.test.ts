@@ -32,9 +32,9 @@ interface Typed {
 const typed: readonly Typed[] = [
   { printed: "stack init …", by: "preview --stack prod", shows: /Created stack 'prod'/ },
   { printed: "stack init prod", exitCode: 1 },
-  { printed: "stack init <name>", as: "stack init prod", exitCode: 1 },
+  { printed: "stack init NAME", as: "stack init prod", exitCode: 1 },
   { printed: "stack select …", by: "stack init prod" },
-  { printed: "stack select <name>", as: "stack select prod" },
+  { printed: "stack select NAME", as: "stack select prod" },
   { printed: "config set quorate:etcd …", by: "preview" },
   {
     printed: "preview --stack prod --expect-no-changes",

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import pLimit from "p-limit";
 import { softConcurrencyLimit } from "../../adapters/soft-limit";
+import { advice, quorate } from "../../core/advice";
 import { openRisks } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import { blockedError, inputError, invariantError, isRecoveryError } from "../../core/errors";
@@ -120,7 +121,7 @@ class FleetRun {
       }
       if (!stacks.has(name))
         throw inputError("no stack found for this cluster", {
-          hint: "set PULUMI_BACKEND_URL to the backend that stores its state, or run `quorate fleet init` if the cluster is new",
+          hint: advice`set PULUMI_BACKEND_URL to the backend that stores its state, or run ${quorate("fleet", "init")} if the cluster is new`,
         });
       if (action === "doctor") return { result: await examine(engine, cluster) };
       return this.preview(engine, cluster, options.accept);
@@ -262,7 +263,7 @@ function withRecheck(shown: Previewed, preview: () => Promise<Previewed>): Previ
     const now = await preview();
     if (hasNewChanges(shown.result, now.result))
       throw blockedError("the plan has changed since you confirmed it; nothing was applied", [], {
-        hint: "run `quorate fleet up` again",
+        hint: advice`run ${quorate("fleet", "up")} again`,
       });
     return now.up?.(output) ?? now.result;
   };

@@ -2,6 +2,7 @@
 // change that the plan makes, and injects one more fault. It can also test random clusters and faults, generated from a seed.
 
 import { type Command, InvalidArgumentError } from "commander";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { type CommandContext, runCommand } from "../context";
 import { checkWritable } from "../file-errors";
@@ -36,7 +37,7 @@ export function register(program: Command, context: CommandContext): void {
       const given = [file, options.stack, options.runs ?? options.episodes].filter((source) => source !== undefined);
       if (given.length !== 1)
         throw inputError("rehearse requires exactly one of: a drill or scenario file, --stack, or --runs", {
-          hint: "see `quorate rehearse --help`",
+          hint: advice`see ${quorate("rehearse", "--help")}`,
         });
       if (options.cases !== undefined && file === undefined)
         throw inputError("--cases requires a drill or a scenario file", {

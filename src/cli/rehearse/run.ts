@@ -7,6 +7,7 @@ import { kindOf } from "../../bosh/step";
 import { renderBoshStep } from "../../bosh/text/step-command";
 import { guideStep, isNodeInTitle } from "../../control-plane/step";
 import { renderStep } from "../../control-plane/text/step-command";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { withNextStep } from "../../core/finding-text";
 import { printable } from "../../core/printable";
@@ -82,7 +83,7 @@ export async function rehearseStack(context: CommandContext, options: RehearseOp
     .map((entry) => entry.summary);
   if (summaries.length === 0)
     throw inputError("nothing to rehearse: the stack declares no control plane", {
-      hint: "run `quorate preview` to see what the stack declares",
+      hint: advice`run ${quorate("preview")} to see what the stack declares`,
     });
   return show(context, summaries, options);
 }

@@ -1,5 +1,6 @@
 // Adds a blocker when a run gives up on an etcd step. The blocker tells the operator what to do next.
 
+import { advice, quorate } from "../../core/advice";
 import type { NextAction } from "../../core/next-action";
 import type { StepOutcome } from "../../core/step";
 import { certificateError } from "../../etcd/certificate-error";
@@ -45,7 +46,7 @@ function certificateRefusal(node: string): Blocker {
     reason: "etcd-certificates",
     where: node,
     message: `a request to etcd on ${node} failed with a certificate error`,
-    nextStep: `renew etcd's certificates on ${node}, then run \`quorate up\``,
+    nextStep: advice`renew etcd's certificates on ${node}, then run ${quorate("up")}`,
     nextActions: [{ kind: "fix-node", node, problem: "certificates" }],
   };
 }
@@ -56,7 +57,7 @@ function joinRefusal(node: string): Blocker {
     reason: "etcd-join-failed",
     where: node,
     message: `the etcd member on ${node} failed to join`,
-    nextStep: `check that ${node} and its peers can reach each other at their declared URLs, and check the etcd log on ${node} for a wrong setting or certificate; then run \`quorate up\``,
+    nextStep: advice`check that ${node} and its peers can reach each other at their declared URLs, and check the etcd log on ${node} for a wrong setting or certificate; then run ${quorate("up")}`,
     nextActions: problems.map((problem): NextAction => ({ kind: "fix-node", node, problem })),
   };
 }

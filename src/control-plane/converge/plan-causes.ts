@@ -2,7 +2,6 @@
 
 import { withCurrentLogs } from "../../causes/obstacles";
 import type { Finding } from "../../core/finding";
-import { adviceForProgram } from "../../core/program-advice";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -52,10 +51,8 @@ export async function diagnoseFailure(
   controlPlane: ControlPlaneDeclaration,
   nodes: Pick<NodeAccess, "observe" | "checkApi">,
   { plan, observations, isCancelled }: ConvergeResult,
-  isHandWritten = false,
 ): Promise<readonly Finding[]> {
   if (isCancelled) return [];
   const diagnosed = await observeCauses(controlPlane, nodes, plan, observations);
-  const faults = diagnosePlan(controlPlane, diagnosed, plan).filter(({ severity }) => severity === "fault");
-  return isHandWritten ? faults.map(adviceForProgram) : faults;
+  return diagnosePlan(controlPlane, diagnosed, plan).filter(({ severity }) => severity === "fault");
 }

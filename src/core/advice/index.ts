@@ -58,6 +58,11 @@ export function quorate(...words: readonly string[]): Advice {
   return of({ kind: "command", words });
 }
 
+/** A command with an assignment in front of it, such as "NAME=VALUE". */
+export function quorateWith(environment: string, ...words: readonly string[]): Advice {
+  return of({ kind: "command", words, environment });
+}
+
 /** The command that takes an action. The action is listed in `nextActions`. */
 export function commandFor(action: CommandAction): Advice {
   return of({ kind: "command-for", action });

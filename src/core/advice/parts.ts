@@ -38,6 +38,8 @@ export interface Audience {
   readonly showsPlan?: boolean | undefined;
   /** The command that takes `--accept`, such as "restore" or "backup create". Default: "up". */
   readonly command?: string | undefined;
+  /** The IDs that `up` was given with `--accept`. Its next run needs them again. */
+  readonly accept?: readonly string[] | undefined;
   /** The nodes to which `up` is limited. */
   readonly onlyNodes?: readonly string[] | undefined;
 }

@@ -85,7 +85,7 @@ function setText(path: string, value: unknown, audience: Audience): string {
 }
 
 function acceptText(ids: readonly string[], audience: Audience): string {
-  const { command = "up", onlyNodes = [], isPulumi } = audience;
+  const { command = "up", onlyNodes = [], accept: given = [], isPulumi } = audience;
   if (isPulumi) {
     const accept = textOf({ kind: "key", path: "accept" }, audience);
     return `add ${ids.map((id) => `"${id}"`).join(" and ")} to the list in ${accept}, and run \`pulumi up\``;
@@ -93,7 +93,8 @@ function acceptText(ids: readonly string[], audience: Audience): string {
   const flags = ids.flatMap((id) => ["--accept", id]);
   // Another command means something else without its options: a bare `restore` takes the newest backup.
   if (command !== "up") return `run the same \`quorate ${command}\` command with \`${flags.join(" ")}\``;
-  return `run ${commandText(["up", ...onlyNodes.flatMap((node) => ["--node", node]), ...flags], audience)}`;
+  const earlier = given.filter((id) => !ids.includes(id)).flatMap((id) => ["--accept", id]);
+  return `run ${commandText(["up", ...onlyNodes.flatMap((node) => ["--node", node]), ...earlier, ...flags], audience)}`;
 }
 
 function commandText(words: readonly string[], { nodeOptions }: Audience, environment?: string): string {

@@ -7,6 +7,7 @@ import { findLeftOutMembers } from "../../control-plane/discover/left-out";
 import { captureAsFound } from "../../control-plane/discover/manifests";
 import { findFaults } from "../../control-plane/doctor/findings";
 import { noHistory } from "../../control-plane/plan/propose/etcd";
+import { advice, quorate } from "../../core/advice";
 import { hostUnreachableError, inputError } from "../../core/errors";
 import type { Finding } from "../../core/finding";
 import { findingSentence } from "../../core/finding-text";
@@ -66,7 +67,7 @@ export function captureByHealth(seen: DiscoveredControlPlane, mode: BrokenCluste
         findingSentence({ where, cause, evidence: evidence || undefined }),
       ),
       hint: isBroken
-        ? "repair the faults, then capture again; `quorate init DIR` adopts a broken cluster into a new project"
+        ? advice`repair the faults, then capture again; ${quorate("init", "DIR")} adopts a broken cluster into a new project`
         : "run the command again in a minute",
     });
   }

@@ -2,6 +2,7 @@
 
 import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { advice, quorate } from "../../core/advice";
 import { note } from "../../core/finding";
 
 /** Leaves out the nodes on which `capture --update` finds no files: simulated ones, and those that BOSH manages. */
@@ -13,6 +14,6 @@ export function noteUndeclaredFiles(plan: Plan, { nodes, etcd }: ControlPlaneDec
   const [first] = names;
   if (first === undefined) return plan;
   const cause = `no files are declared for ${names.join(", ")}, so changes to settings, units and keys are not shown as drift`;
-  const nextStep = "run `quorate capture --update` while the cluster is healthy";
+  const nextStep = advice`run ${quorate("capture", "--update")} while the cluster is healthy`;
   return { ...plan, notes: [...plan.notes, note("files-not-declared", first, cause, { nextStep })] };
 }

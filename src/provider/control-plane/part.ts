@@ -25,11 +25,13 @@ import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
 import { withRestore } from "../../control-plane/plan/restore/request";
 import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
 import { findingsOf } from "../../control-plane/text/findings";
+import { allWorded } from "../../core/advice";
+
 import { withAcceptedIds } from "../../core/consent/ids";
+
 import type { Finding } from "../../core/finding";
 import { findingSentence, renderBlocker } from "../../core/finding-text";
 import { isJsonObject, type JsonObject, stringsAt } from "../../core/json";
-import { adviceForProgram } from "../../core/program-advice";
 import { isEtcdStep } from "../../etcd/steps";
 import { renderEndpoints } from "../../etcd/text/etcd-text";
 import { manifestFileName } from "../../nodes/declaration";
@@ -132,13 +134,11 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const podNames = podNamesOf(controlPlane, context.recorded);
         const checked = noteObstacles(fullPlan, planner, podNames, controlPlane, context);
         const noted = noteLostPods(checked, controlPlane, context.recorded, observations);
-        const shown = isWhole && !context.isHandWritten ? noteUndeclaredFiles(noted, controlPlane) : noted;
+        const shown = isWhole && !context.audience?.isHandWritten ? noteUndeclaredFiles(noted, controlPlane) : noted;
         const plan = isToBeShown ? shown : withoutChangeRefusals(shown);
         const { notes, ...backup } = await observeBackups(observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
-        const causes = [...diagnosePlan(controlPlane, diagnosed, plan), ...notes].map((cause) =>
-          context.isHandWritten ? adviceForProgram(cause) : cause,
-        );
+        const causes = allWorded([...diagnosePlan(controlPlane, diagnosed, plan), ...notes], context.audience);
         record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
         return { controlPlane, podNames, observations, floor, input, plan, causes, record };
       });
@@ -259,7 +259,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         if (record === undefined) await logNotes(newNotes, context);
         if (plan.etcd !== undefined && result.applied.some(isEtcdStep))
           await context.log("info", renderEndpoints(plan.etcd.assessment, observations));
-        const causes = await diagnoseFailure(controlPlane, nodes, result, context.isHandWritten);
+        const causes = allWorded(await diagnoseFailure(controlPlane, nodes, result), context.audience);
         const untold = causes.filter(({ cause }) => !result.failures.some((failure) => failure.includes(cause)));
         const outcome = repairOutcome(result, { reasons: reasonsOf(plan), unresolved: unresolvedOf(plan) });
         record?.add({ ...planEntry(plan, secrets, record.order, causes), ...outcome });

@@ -5,8 +5,8 @@ import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { DeclaredPodNames } from "../../control-plane/inputs/live-inputs";
 import type { Planner } from "../../control-plane/plan/planner";
 import { obstacleKind, withoutRepeatedNotes } from "../../control-plane/plan/recoverability";
+import { worded } from "../../core/advice";
 import type { Finding } from "../../core/finding";
-import { adviceForProgram } from "../../core/program-advice";
 import type { ResourceContext } from "../resource";
 
 /** Adds the obstacles to the planner's last plan, unless it has faults to show. */
@@ -15,7 +15,7 @@ export function noteObstacles(
   planner: Planner,
   podNames: DeclaredPodNames,
   { nodes }: ControlPlaneDeclaration,
-  { isHandWritten }: Pick<ResourceContext, "isHandWritten">,
+  { audience }: Pick<ResourceContext, "audience">,
 ): Plan {
   if (plan.drifts.length + plan.blockers.length > 0) return plan;
   // A read drops a pod from the inputs if its manifest is missing. The program still declares it.
@@ -23,7 +23,7 @@ export function noteObstacles(
   const notes = planner
     .checkRecovery(plan)
     .obstacles.filter(({ code, where }) => code !== "etcd-pod-undeclared" || !isDropped(where))
-    .map((obstacle): Finding => ({ ...(isHandWritten ? adviceForProgram(obstacle) : obstacle), severity: "note" }));
+    .map((obstacle): Finding => ({ ...worded(obstacle, audience), severity: "note" }));
   return { ...plan, notes: [...withoutRepeatedNotes(plan.notes, notes), ...notes] };
 }
 

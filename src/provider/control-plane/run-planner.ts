@@ -21,7 +21,7 @@ export function plannerFor(
     controlPlane,
     recorded,
     listSnapshots: () => ({ ...storedSnapshotsOf(controlPlane, recorded), ...keys.found, ...files.found }),
-    audience: { isHandWritten: context.isHandWritten },
+    audience: context.audience,
     request: context.restoreFiles === undefined ? context.restore && "data" : "files",
     ...more,
   });

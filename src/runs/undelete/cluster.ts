@@ -7,7 +7,7 @@ import { archiveNode } from "../../backup/create/node-archive";
 import { collectPaths } from "../../backup/plan/files";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
-import { advice, quorate } from "../../core/advice";
+import { advice, joinAdvice, quorate } from "../../core/advice";
 import { RecoveryError } from "../../core/errors";
 import { type JsonValue, parsedJson, textAt } from "../../core/json";
 import { openSnapshot } from "../../etcd-data/snapshot";
@@ -93,10 +93,13 @@ export async function connectApi(
     code: "command-failed",
     message: "could not use the API server from any node; nothing was changed",
     problems,
-    hint: [
-      ...urgentSteps,
-      advice`run ${quorate("doctor")}, or name another kubeconfig on the nodes with --node-kubeconfig`,
-    ].join("; then "),
+    hint: joinAdvice(
+      [
+        ...urgentSteps,
+        advice`run ${quorate("doctor")}, or name another kubeconfig on the nodes with --node-kubeconfig`,
+      ],
+      "; then ",
+    ),
     retriable: true,
   });
 }

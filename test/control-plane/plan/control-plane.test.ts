@@ -46,7 +46,7 @@ describe("planControlPlane", () => {
       containers: seen({ source: "crictl", skipped: [], containers: [crashed] }),
     });
     const [note] = planControlPlane(nodes, [sick]).notes;
-    const [, json = "{}"] = /^quorate config set quorate:etcd '(.*)'$/.exec(note?.nextStep ?? "") ?? [];
+    const [, json = "{}"] = /^run `quorate config set quorate:etcd '(.*)'`$/.exec(note?.nextStep ?? "") ?? [];
     const declared = controlPlaneSchema.parse({ ...nodes, etcd: JSON.parse(json) });
     expect(declared.etcd?.members["cp-0"]).to.include({ name: "cp-0", clientUrl: "https://10.0.0.1:2379" });
     expect(planControlPlane(nodes, [observed("cp-0", [etcd])]).notes).to.deep.equal([]);

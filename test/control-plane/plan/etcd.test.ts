@@ -109,7 +109,7 @@ describe("planControlPlane with a declared etcd", () => {
     const plan = planControlPlane(declared("static-pod"), observe("static-pod", at));
     expect(kinds(plan)).to.deep.equal([]);
     expect(plan.blockers.map(({ reason, where }) => `${reason} ${where}`)).to.deep.equal(["etcd-certificates cp-0"]);
-    expect(plan.blockers[0]?.nextStep).to.contain("kubeadm certs renew");
+    expect(plan.blockers[0]?.nextStep.toString()).to.contain("kubeadm certs renew");
     expect(kinds(planControlPlane(declared("systemd"), observe("systemd", at)))[0]).to.equal("startService cp-0");
   });
 
@@ -148,7 +148,7 @@ describe("planControlPlane with a declared etcd", () => {
         expect(blockers.map(({ reason, where }) => `${reason} ${where}`)).to.deep.equal(["etcd-certificates cp-0"]);
         expect(blockers[0]?.message).to.match(mentions).and.to.contain("/pki/peer.crt");
         expectWording(blockers[0]?.message);
-        expect(blockers[0]?.nextStep).to.contain("kubeadm certs renew");
+        expect(blockers[0]?.nextStep.toString()).to.contain("kubeadm certs renew");
         expect(planPeer(made as ControlPlaneDeclaration, "static-pod", fields, 300).steps).to.not.deep.equal([]);
       });
 

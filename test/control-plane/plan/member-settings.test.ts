@@ -173,7 +173,7 @@ describe("an edit whose effect cannot be worked out", () => {
 
   it("is refused [guard: edit-etcd-file-with-unknown-effect]", () => {
     expectRefusal(edited(), "file-not-loadable");
-    expect(planOf(edited()).blockers[0].nextStep).to.include("quorate capture --update");
+    expect(planOf(edited()).blockers[0].nextStep.toString()).to.include("quorate capture --update");
     expectRefusal(
       unitSite(() => ({ [dropIn]: "[Service]\nEnvironment=ETCD_WAL_DIR=/%H\n" })),
       "file-not-loadable",

@@ -229,7 +229,9 @@ describe("a program with a declared checksum", () => {
     const { steps, blockers } = cluster({ entry, binary, text: content.replace("5", "6") });
     expect(steps).to.deep.equal([]);
     expect(blockers.map(({ reason }) => reason)).to.deep.equal(["file-not-restorable", "file-not-loadable"]);
-    expect(blockers[0].nextStep).to.match(/^reinstall .* changed on purpose, run `quorate capture --update`$/);
+    expect(blockers[0].nextStep.toString()).to.match(
+      /^reinstall .* changed on purpose, run `quorate capture --update`$/,
+    );
     expect(captured({ entry, binary })).to.equal("8 100");
   });
 

@@ -57,7 +57,9 @@ describe("an emptied etcd", () => {
       [],
       ["etcd-forked"],
     ]);
-    expect(blockers[0]?.nextStep).to.match(/^run `quorate restore --data-dir cp-0:\S+member.bak --roll-back`/);
+    expect(blockers[0]?.nextStep.toString()).to.match(
+      /^run `quorate restore --data-dir cp-0:\S+member.bak --roll-back`/,
+    );
     expectWording(`${blockers[0]?.message}\n${blockers[0]?.nextStep}`);
     expect(plan([original, renamed]).assessment.clusterState.kind).to.equal("healthy");
   });
@@ -68,11 +70,11 @@ describe("an emptied etcd", () => {
       plan(changes, { restore: { name: "night", source: { ...snapshot, ...more } } });
     const refused = restoring([emptied]);
     expect([refused.steps, refused.blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["etcd-restore-source"]]);
-    expect(refused.blockers[0]?.nextStep).to.contain("`quorate restore --roll-back`");
+    expect(refused.blockers[0]?.nextStep.toString()).to.contain("`quorate restore --roll-back`");
     expect(restoring([emptied], { replacesClusters: [clusterId] }).steps).not.to.be.empty;
 
     const unwritten = [fields({ kubeSystem: {}, keyCount: { kind: "seen", value: 0 } }), status({ revision: 1 })];
-    expect(plan(unwritten).blockers[0]?.nextStep).to.match(/^run `quorate restore` /);
+    expect(plan(unwritten).blockers[0]?.nextStep.toString()).to.match(/^run `quorate restore` /);
     expect(restoring(unwritten).steps).not.to.be.empty;
   });
 
@@ -126,7 +128,9 @@ describe("an emptied etcd", () => {
   });
 
   it("is offered the directory if it cannot start", () => {
-    expect(plan([wiped, renamed]).blockers[0]?.nextStep).to.match(/^run `quorate restore --data-dir \S+member.bak`/);
+    expect(plan([wiped, renamed]).blockers[0]?.nextStep.toString()).to.match(
+      /^run `quorate restore --data-dir \S+member.bak`/,
+    );
   });
 
   function planWithPeers(count: number, ...changes: readonly Change[]) {
@@ -139,7 +143,7 @@ describe("an emptied etcd", () => {
   it("is restored from the other of two members [guard: advise-roll-back-over-survivor]", () => {
     const [blocker] = planWithPeers(2, leaderless).blockers;
     expect(blocker?.message).to.contain("emptied");
-    expect(blocker?.nextStep)
+    expect(blocker?.nextStep.toString())
       .to.contain("from cp-1")
       .and.not.to.match(/roll-back|keep the/);
   });
@@ -177,7 +181,7 @@ describe("an emptied etcd", () => {
       ]) {
         const { steps, blockers } = plan([...elsewhere, data(doubt)], {}, drifted);
         expect(steps).to.deep.equal([]);
-        expect(blockers[0]?.nextStep).to.contain("--data-dir").and.not.to.contain("capture");
+        expect(blockers[0]?.nextStep.toString()).to.contain("--data-dir").and.not.to.contain("capture");
       }
     });
   });

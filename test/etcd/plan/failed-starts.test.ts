@@ -132,6 +132,6 @@ describe("the only member, whose database is older than its log", () => {
     const crashes = exits("panic: failed to recover v3 backend from snapshot");
     const own = change(healthyViews(membership(["cp-0"]), ["cp-0"]), "cp-0", crashes);
     const [{ nextStep }] = planEtcd(planInput(declare(1, "systemd"), own)).blockers;
-    expect(nextStep).to.match(/^run `quorate restore --data-dir '?cp-0:\/var\/lib\/etcd/);
+    expect(nextStep.toString()).to.match(/^run `quorate restore --data-dir '?cp-0:\/var\/lib\/etcd/);
   });
 });

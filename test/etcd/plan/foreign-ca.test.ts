@@ -54,7 +54,7 @@ describe("planEtcd for a member that needs to rejoin", () => {
       expect(steps).to.deep.equal([]);
       expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-certificates"]);
       expect(blockers[0]?.message).to.contain("/etc/etcd/peer.crt");
-      expect(blockers[0]?.nextStep).to.contain("cp-0").and.to.contain("cp-1");
+      expect(blockers[0]?.nextStep.toString()).to.contain("cp-0").and.to.contain("cp-1");
       expectWording([blockers[0]?.message, blockers[0]?.nextStep]);
     });
 

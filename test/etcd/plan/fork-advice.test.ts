@@ -35,7 +35,7 @@ describe("a restored cluster with an undeclared voter, after the old members cam
     it(`is offered first if the state records the ${which} cluster`, () => {
       const { steps, blockers } = plan(views, { ...recorded, lastClusterId });
       expect(steps).to.deep.equal([]);
-      expect(blockers[0]?.nextStep).to.match(/^to keep the data on cp-0 \(revision 101\)/);
+      expect(blockers[0]?.nextStep.toString()).to.match(/^to keep the data on cp-0 \(revision 101\)/);
       expect(blockers[0]?.nextActions).to.deep.equal([{ kind: "investigate" }]);
       expectWording(`${blockers[0]?.message}\n${blockers[0]?.nextStep}`);
     });
@@ -64,7 +64,7 @@ describe("a restored cluster with an undeclared voter, after the old members cam
     site.inject("power-back", "cp-1", "cp-2");
     site.declareOnly("cp-0", "cp-1", "cp-2");
     const ran = site.ran.length;
-    expect(site.up().blockers[0]?.nextStep).to.match(/^to keep the data on cp-0/);
+    expect(site.up().blockers[0]?.nextStep.toString()).to.match(/^to keep the data on cp-0/);
     expect(site.ran).to.have.length(ran);
     site.declareOnly(...nodeNames(4));
     expect(site.recover().assessment.quorum?.clusterId).to.equal(clusterId);
@@ -85,7 +85,7 @@ describe("a member that was started with --force-new-cluster", () => {
 
   it("is named, and is to be stopped if its peers have newer data", () => {
     const blocker = forkAt(29);
-    expect(blocker?.nextStep).to.match(/^to let cp-0, cp-1 regain their quorum, stop etcd on cp-2/);
+    expect(blocker?.nextStep.toString()).to.match(/^to let cp-0, cp-1 regain their quorum, stop etcd on cp-2/);
     expectWording(`${blocker?.message}\n${blocker?.nextStep}`);
   });
 
@@ -111,7 +111,7 @@ describe("a member that was started with --force-new-cluster", () => {
   it("is named, and is the first choice if it has the newest data [guard: trust-member-that-dropped-its-peers]", () => {
     const blocker = forkAt(31);
     expect(blocker?.message).to.include("cp-2 was started with --force-new-cluster");
-    expect(blocker?.nextStep).not.to.include("stop etcd on cp-2");
+    expect(blocker?.nextStep.toString()).not.to.include("stop etcd on cp-2");
     expect(blocker?.snippet?.choices?.[0]?.title).to.include("running on cp-2");
   });
 });
@@ -125,7 +125,7 @@ describe("the advice for a lost quorum", () => {
 
   it("gives the command before the settings, and the edits before the restores", () => {
     const [blocker] = plan(lose("cp-1", "cp-2")).blockers;
-    expect(blocker?.nextStep).to.match(/^run `quorate restore --survivor cp-0`; or declare/);
+    expect(blocker?.nextStep.toString()).to.match(/^run `quorate restore --survivor cp-0`; or declare/);
     expect(
       blocker?.nextActions?.map((action) => (action.kind === "restore" ? action.source : action.kind)),
     ).to.deep.equal([

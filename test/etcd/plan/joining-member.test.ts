@@ -36,7 +36,7 @@ describe("planEtcd with a member that was added but has not started", () => {
     const { steps, blockers } = plan([...three, unstarted("cp-9")]);
     expect(steps).to.deep.equal([]);
     expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-member-undeclared"]);
-    expect(blockers[0]?.nextStep).to.contain("quorate retire member-77 --peer-url https://cp-9.lab:2380");
+    expect(blockers[0]?.nextStep.toString()).to.contain("quorate retire member-77 --peer-url https://cp-9.lab:2380");
   });
 
   it("does not remove a broken member that could not be added back", () => {

@@ -72,7 +72,7 @@ describe("planEtcd when a member's declared address", () => {
       expect(steps).to.deep.equal([]);
       const named = blockers.filter(({ reason }) => reason === "etcd-endpoint-misrouted");
       expect(named.map(({ where }) => where)).to.deep.equal(nodes);
-      expect(named[0]?.nextStep).to.contain(`https://${nodes[0]}.lab:2379`);
+      expect(named[0]?.nextStep.toString()).to.contain(`https://${nodes[0]}.lab:2379`);
       for (const { node, state } of assessment.members)
         expect(state === "misrouted", `${node} is ${state}`).to.equal(nodes.includes(node));
     });

@@ -54,7 +54,7 @@ describe("planEtcd for a member that is listed at another address", () => {
       const { steps, blockers } = planMoved(own, ...changes);
       expect(steps).to.deep.equal([]);
       expect(blockers.map(({ reason, where }) => `${reason} ${where}`)).to.deep.equal(["etcd-member-moved cp-2"]);
-      expect(blockers[0]?.nextStep).to.match(next).and.to.contain("https://new-cp-2.lab:2380");
+      expect(blockers[0]?.nextStep.toString()).to.match(next).and.to.contain("https://new-cp-2.lab:2380");
       expectWording(blockers[0]?.nextStep);
     });
 
@@ -109,7 +109,7 @@ describe("planEtcd without quorum, with a stale copy that a moved member left be
       expect(blockers.map(({ reason, where }) => `${reason} ${where}`)).to.deep.equal(
         nodeNames(3).map((node) => `etcd-member-unknown ${node}`),
       );
-      expect(blockers[0]?.nextStep).to.contain("cp-0");
+      expect(blockers[0]?.nextStep.toString()).to.contain("cp-0");
       expectWording(blockers[0]?.nextStep);
       expect(pauses["cp-2"]?.kind).to.equal("etcdPauseMember");
     });

@@ -101,7 +101,7 @@ describe("planEtcd with a single member that lost its data and restarted empty",
       fields({ keyCount: { kind: "seen", value: 80 } }),
     );
     const [blocker] = planEtcd({ ...input, views }).blockers;
-    expect(blocker?.nextStep).to.contain('file: "kept.db"').and.not.to.contain("survivor");
+    expect(blocker?.nextStep.toString()).to.contain('file: "kept.db"').and.not.to.contain("survivor");
     expectWording(blocker?.nextStep);
   });
 
@@ -159,7 +159,7 @@ describe("planEtcd with a lost quorum", () => {
       expect(effects).to.deep.equal([]);
       expect(plan.blockers.map((blocker) => blocker.reason)).to.deep.equal(["etcd-quorum-lost"]);
       const yaml = plan.blockers[0]?.snippet?.lines ?? "";
-      expect(plan.blockers[0]?.nextStep).to.contain(yaml);
+      expect(plan.blockers[0]?.nextStep.toString()).to.contain(yaml);
       expectWording(plan.blockers[0]?.nextStep);
       const pasted = etcdRestoreSchema.parse((parse(yaml) as { restore: unknown }).restore);
       expect(pasted.source).to.deep.equal({ kind: "survivor", node: "cp-0" });
@@ -216,7 +216,7 @@ describe("planEtcd with a lost quorum", () => {
     // It restarted without a quorum, so its revision shows only once it is stopped.
     expect(effects).to.deep.equal(["pauseEtcdService cp-1", "stopEtcdService cp-1"]);
     expect(blockers.map((blocker) => blocker.reason)).to.deep.equal(["etcd-restore-source"]);
-    expect(blockers[0]?.nextStep).to.match(/cp-0/);
+    expect(blockers[0]?.nextStep.toString()).to.match(/cp-0/);
   });
 
   it("refuses to restore while nodes are unreachable, and reports each of them", () => {

@@ -60,7 +60,7 @@ describe("planEtcd with a separate WAL directory", () => {
   it("points to the remaining half of a member before an older snapshot", () => {
     const world = { ...damaged("cp-0", "cp-1", "cp-2"), backups: [{ ...backup, takenAtSeconds: 0 }] };
     const [blocker] = planEtcd(inputOf(world, { declaration: { walDirectory } })).blockers;
-    expect(blocker?.nextStep).to.contain("quorate salvage");
+    expect(blocker?.nextStep.toString()).to.contain("quorate salvage");
   });
 });
 

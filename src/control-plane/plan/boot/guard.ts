@@ -1,6 +1,7 @@
 // Prevents starting the kubelet or writing an etcd manifest while the node's etcd data directory is empty or unreadable. If the first
 // kubeadm node has lost its data, etcd bootstraps a new, empty single-member cluster that reports itself healthy.
 
+import { advice, quorate } from "../../../core/advice";
 import type { NodeDeclaration } from "../../../nodes/declaration";
 import { isManifestDrift, type NodeDrift } from "../../../nodes/drift";
 import { isEtcdPod } from "../../../nodes/etcd/pod";
@@ -43,8 +44,8 @@ export function checkEtcdBoot(
         where: node.node,
         message: `refusing to start etcd on ${node.node} because it could bootstrap a new, empty cluster: data directory ${dataState}`,
         nextStep: isEmpty
-          ? "restore this member's data or replace the member; run `quorate doctor` to see the state of the other members"
-          : "find out why the data directory cannot be read, then run `quorate preview` again",
+          ? advice`restore this member's data or replace the member; run ${quorate("doctor")} to see the state of the other members`
+          : advice`find out why the data directory cannot be read, then run ${quorate("preview")} again`,
       },
     ],
   };

@@ -2,6 +2,7 @@
 // and schedulers. A rollback changes the API servers last. Within each stage, the repair loop changes one node at a time.
 // Source: Kubernetes, "Version Skew Policy", Supported component upgrade order.
 
+import { type Advice, advice, quorate } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
 import type { NextAction } from "../../../core/next-action";
 import { minorsAhead } from "../../../core/version";
@@ -19,7 +20,7 @@ import { apiServer, declareRunning, type VersionChange, versionBlocker } from ".
 interface UnmetPrecondition {
   readonly why: string;
   readonly action: NextAction;
-  readonly advice: string;
+  readonly advice: Advice;
 }
 
 /** Holds back the later stages of a version change. Their steps are shown but not run yet, or are refused if a precondition fails. */
@@ -80,7 +81,7 @@ function unreachableNode({ controlPlane, observations }: Comparison): UnmetPreco
   if (node === undefined) return undefined;
   const why = `the versions on ${node} could not be observed`;
   if (observedNode(observations, node) !== undefined)
-    return { why, action: { kind: "retry" }, advice: "run `quorate up` again" };
+    return { why, action: { kind: "retry" }, advice: advice`run ${quorate("up")} again` };
   return { why, action: { kind: "bring-back", node }, advice: `make ${node} reachable` };
 }
 
@@ -92,7 +93,7 @@ function unmetByEtcd({ etcd, blockers }: Plan, changes: readonly VersionChange[]
   const because = (why: string): UnmetPrecondition => ({
     why,
     action: { kind: "retry" },
-    advice: "fix the error above and run `quorate up` again",
+    advice: advice`fix the error above and run ${quorate("up")} again`,
   });
   const stopper = blockers.find(({ reason }) => reason === "etcd-no-snapshot" || reason === "node-locked");
   if (stopper !== undefined) return because(stopper.message);

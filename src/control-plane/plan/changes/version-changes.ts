@@ -1,6 +1,7 @@
 // Finds the declared version changes of etcd and the Kubernetes components, and checks them against the skew policies.
 // Sources: Kubernetes, "Version Skew Policy"; etcd, "Upgrading etcd clusters and applications".
 
+import type { Advice } from "../../../core/advice";
 import type { NextAction } from "../../../core/next-action";
 import { compareVersions, minorsAhead, minorText, newestOf, parseVersion, type Version } from "../../../core/version";
 import { answered } from "../../../etcd/observation";
@@ -75,7 +76,7 @@ export function refuseVersionChanges(
     const refuse = (
       reason: ChangeBlocker["reason"],
       why: string,
-      advice: string,
+      advice: Advice,
       first: readonly NextAction[] = [],
     ) => {
       const nextActions = [...first, declareRunning(changes)];
@@ -116,7 +117,7 @@ export function refuseVersionChanges(
 interface VersionBlockerParts {
   readonly reason: ChangeBlocker["reason"];
   readonly why: string;
-  readonly advice: string;
+  readonly advice: Advice;
   readonly nextActions: readonly NextAction[];
 }
 

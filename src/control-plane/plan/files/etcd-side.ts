@@ -1,5 +1,6 @@
 // Connects the file changes with the etcd plan, which starts and restarts the members.
 
+import { advice, quorate } from "../../../core/advice";
 import type { EtcdBlocker } from "../../../etcd/etcd-plan";
 import { planEtcd } from "../../../etcd/plan/plan";
 import { blocker } from "../../../etcd/plan/plan-part";
@@ -30,7 +31,12 @@ export function withFileChanges(files: FilePlans, makePlan: EtcdPlanner = planEt
 
 function lostProgramBlocker(node: string, path: string): EtcdBlocker {
   const what = `cannot restart or replace the member on ${node}: ${path} is missing, has changed, cannot be executed or could not be checked`;
-  return blocker("etcd-node-unready", node, what, `follow the next step that \`quorate preview\` gives for ${path}`);
+  return blocker(
+    "etcd-node-unready",
+    node,
+    what,
+    advice`follow the next step that ${quorate("preview")} gives for ${path}`,
+  );
 }
 
 const causedByFiles: readonly string[] = [

@@ -1,7 +1,7 @@
 // Judges the settings that a node's etcd member would have once its files are changed. A restart cannot test these: etcd starts well
 // with a quota that is too small, and a start in another directory must never be tried.
 
-import type { Advice } from "../../../core/advice";
+import { type Advice, advice, configKey, quorate } from "../../../core/advice";
 import type { JsonObject } from "../../../core/json";
 import { defaultQuotaBytes, parseQuota, type QuotaShortfall, quotaShortfall } from "../../../etcd/database-size";
 import { directoryMismatch } from "../../../etcd/directories";
@@ -30,7 +30,7 @@ interface Problem {
   /** The next step for an operator who wants the change. */
   readonly intent: Advice;
   /** What must be corrected along with the file. */
-  readonly alsoRevert?: string;
+  readonly alsoRevert?: Advice;
   readonly shortfall?: QuotaShortfall;
 }
 
@@ -67,8 +67,8 @@ export function refuseMemberSettings(at: FileNode, wanted: readonly FileChange[]
       ? `declare the content of ${path} instead of \`absent\``
       : `correct the declared ${path}`;
   const nextStep = problem.shortfall
-    ? `set quota-backend-bytes to at least ${problem.shortfall.leastBytes} in the declared ${path}, then run \`quorate up\``
-    : `${revert}${problem.alsoRevert ?? ""}, then run \`quorate up\``;
+    ? advice`set quota-backend-bytes to at least ${problem.shortfall.leastBytes} in the declared ${path ?? "file"}, then run ${quorate("up")}`
+    : advice`${revert}${problem.alsoRevert ?? ""}, then run ${quorate("up")}`;
   return {
     reason: "file-not-loadable",
     where,
@@ -93,7 +93,7 @@ function findProblem(at: FileNode, changes: readonly FileChange[], facts: Facts)
   if (before === undefined || after === undefined) return unknownEffect;
   const removed = changes.filter(({ step }) => step.kind === "archiveFile").map(({ path }) => path);
   if (removed.some((path) => path === after.missingFile || isOnlyUnit(at, member, path))) {
-    const intent = "first run `quorate retire` for this node, or make etcd start from another file";
+    const intent = advice`first run ${quorate("retire")} for this node, or make etcd start from another file`;
     return { detail: "etcd cannot start without this file", intent };
   }
   const changed = findNewDisagreement(member, before.effective, after.effective, "etcd");
@@ -151,7 +151,7 @@ function findStrandedData(at: FileNode, member: EtcdMemberSettings): Problem | u
     mismatch && {
       detail: `${mismatch.detail}, and the data has not been moved`,
       intent: changeByHand,
-      alsoRevert: " and the directory in `quorate:etcd`",
+      alsoRevert: advice` and the directory in ${configKey("etcd")}`,
     }
   );
 }

@@ -1,5 +1,6 @@
 // Judges the files that take effect without a restart: hosts entries, and files without readers, such as the CNI configuration.
 
+import { advice, quorate } from "../../../core/advice";
 import { hostOfUrl } from "../../../core/url";
 import { answered } from "../../../etcd/observation";
 import { hostAddresses } from "../../../nodes/files/formats/hosts";
@@ -43,7 +44,7 @@ export function refuseMemberEntry(at: FileNode, path: string, facts: Facts): Blo
     reason: "file-not-loadable",
     where,
     message: `node ${where}: not changing ${path}: etcd reaches a working member as ${host}, and a wrong address would show only at its next restart`,
-    nextStep: `correct the declared addresses of ${host}; if they are right, change that line on the node, then run \`quorate up\``,
+    nextStep: advice`correct the declared addresses of ${host}; if they are right, change that line on the node, then run ${quorate("up")}`,
     nextActions: [{ kind: "fix-node", node: where, problem: "settings" }],
   };
 }

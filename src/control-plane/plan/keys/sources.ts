@@ -2,11 +2,11 @@
 
 import { idsOf, keyIdsIn } from "../../../certificates/key-material";
 import { factsOf, readCertificates } from "../../../certificates/pem";
+import { type Advice, advice, quorate, quorateWith } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { FileSource } from "../../../nodes/steps/write-file";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { restorePkiCommand } from "../certificates/blockers";
 import type { KeyHistory } from "../history";
 import { isDeclaredVersionProven, mayHaveLoadedOther } from "./loaded";
 import { findSecretsInUse } from "./replaced-secrets";
@@ -22,7 +22,7 @@ export interface KeyFacts {
 
 export interface NoSource {
   readonly why: string;
-  readonly nextStep: string;
+  readonly nextStep: Advice;
   /** True if the next step is to take the file from a backup with `restore-pki`. */
   readonly isInBackup?: boolean;
 }
@@ -116,7 +116,7 @@ function checkCurrent(
   if (peer !== undefined)
     return {
       why: `${peer.node} has another version than the declared one`,
-      nextStep: `if the file on ${peer.node} is the current one, run \`quorate capture --update\`; \`quorate up\` then copies it`,
+      nextStep: advice`if the file on ${peer.node} is the current one, run ${quorate("capture", "--update")}; ${quorate("up")} then copies it`,
     };
   const rotated = [file, ...partners].find(({ state, path, entry }) => {
     const ids = history.lastAuthorities?.[path];
@@ -156,7 +156,7 @@ function checkStoredData(
   if (differing !== undefined)
     return {
       why: `the file on ${differing.node} has a key that the declared version lacks`,
-      nextStep: `copy the file from ${differing.node}, then run \`quorate capture --update\``,
+      nextStep: advice`copy the file from ${differing.node}, then run ${quorate("capture", "--update")}`,
     };
   const newest = facts.history.backupKeys?.copies.find(({ node, path }) => node === file.node && path === file.path);
   const isFromPeer = copy.source.kind === "peer";
@@ -168,8 +168,8 @@ function checkStoredData(
     };
   const byHand =
     copy.source.kind === "peer"
-      ? `if the key was not changed, copy the file from ${copy.source.node}, then run \`quorate up\``
-      : `if the key was not rotated after the newest backup, ${restoreCommand(file)}, then run \`quorate up\``;
+      ? advice`if the key was not changed, copy the file from ${copy.source.node}, then run ${quorate("up")}`
+      : advice`if the key was not rotated after the newest backup, ${restoreCommand(file)}, then run ${quorate("up")}`;
   // Names prove nothing about a secret that was replaced under its old name.
   // guard: restart-onto-unproven-keys
   if (!isDeclaredVersionProven(file, facts) && mayHaveLoadedOther(file, facts))
@@ -199,19 +199,19 @@ function checkRollback(file: KeyState, copy: Copy, facts: KeyFacts): NoSource | 
       source.kind === "peer" ? `move the file aside and copy it from ${source.node}` : restoreCommand(file);
     return {
       why: `the API server on ${inUse.node} may have encrypted data with ${inUse.names.join(", ")}, whose secret the declared version may lack`,
-      nextStep: `to keep all data readable, append the declared keys from ${declared} to the keys in the file, even if a name then occurs twice; restart the API server, and run \`quorate capture --update\`; only if no data was written with the current file, ${byHand}, then run \`quorate up\``,
+      nextStep: advice`to keep all data readable, append the declared keys from ${declared} to the keys in the file, even if a name then occurs twice; restart the API server, and run ${quorate("capture", "--update")}; only if no data was written with the current file, ${byHand}, then run ${quorate("up")}`,
     };
   }
   return undefined;
 }
 
-function restoreCommand(file: KeyState, options = ""): string {
+function restoreCommand(file: KeyState, ...options: readonly string[]): Advice {
   const moveAside = file.state === "lost" && file.fault === "is missing" ? "" : "move the file aside and ";
-  return `${moveAside}run \`${restorePkiCommand(file.node, [file.path])}${options}\``;
+  return advice`${moveAside}run ${quorate("restore-pki", "-n", file.node, "--path", file.path, ...options)}`;
 }
 
-function fromNewerBackup(file: KeyState): string {
-  return `put the current version of the file back on ${file.node}, then run \`quorate capture --update\`; \`quorate explain key-file-lost\` shows how to take it from a backup`;
+function fromNewerBackup(file: KeyState): Advice {
+  return advice`put the current version of the file back on ${file.node}, then run ${quorate("capture", "--update")}; ${quorate("explain", "key-file-lost")} shows how to take it from a backup`;
 }
 
 function noCopy(file: KeyState, { controlPlane, history }: KeyFacts): NoSource {
@@ -220,20 +220,20 @@ function noCopy(file: KeyState, { controlPlane, history }: KeyFacts): NoSource {
   if (needs === "identity")
     return {
       why,
-      nextStep: "run `QUORATE_AGE_IDENTITY_FILE=FILE quorate up`, where FILE has the backups' private key",
+      nextStep: advice`run ${quorateWith("QUORATE_AGE_IDENTITY_FILE=FILE", "up")}, where FILE has the backups' private key`,
     };
   if (needs === "passphrase") {
     const condition = "if the key was not rotated after the newest backup";
     return {
       why,
-      nextStep: `${condition}, ${restoreCommand(file, " --passphrase-file FILE")}, then run \`quorate up\``,
+      nextStep: advice`${condition}, ${restoreCommand(file, "--passphrase-file", "FILE")}, then run ${quorate("up")}`,
       isInBackup: true,
     };
   }
   if (history.backupKeys === undefined && (controlPlane.backupPolicy ?? controlPlane.backups) !== undefined)
-    return { why: "no other node has a copy", nextStep: "run `quorate up`, which searches the backups" };
+    return { why: "no other node has a copy", nextStep: advice`run ${quorate("up")}, which searches the backups` };
   return {
     why,
-    nextStep: `put a copy of the file back on ${file.node}, then run \`quorate up\`; if you removed it on purpose, remove it from the declared files`,
+    nextStep: advice`put a copy of the file back on ${file.node}, then run ${quorate("up")}; if you removed it on purpose, remove it from the declared files`,
   };
 }

@@ -1,5 +1,6 @@
 // Collects the non-etcd facts that the etcd planner needs about retired nodes: their API servers, and the clients that still use them.
 
+import { advice, quorate } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
 import type { JsonObject } from "../../../core/json";
 import { hostOfUrl, includesHost, isLoopbackHost } from "../../../core/url";
@@ -114,7 +115,7 @@ function clientBlocker(
     reason: "etcd-member-in-use",
     where: retired,
     message: `cannot retire ${retired} yet: ${problem}`,
-    nextStep: `point ${client.setting} on ${client.node} to a remaining node, then run \`quorate up\``,
+    nextStep: advice`point ${client.setting} on ${client.node} to a remaining node, then run ${quorate("up")}`,
     nextActions: [{ kind: "fix-node", node: client.node, problem: "settings" }],
   };
 }
@@ -137,7 +138,7 @@ function lastServerBlocker(
     reason: "etcd-member-in-use",
     where: retired,
     message: `cannot retire ${retired} yet: no API server is ready on ${servers.join(", ")}`,
-    nextStep: `wait for the API server on ${first}, or run \`quorate doctor\` to find out why it is not ready; then run \`quorate up\``,
+    nextStep: advice`wait for the API server on ${first}, or run ${quorate("doctor")} to find out why it is not ready; then run ${quorate("up")}`,
     nextActions: [{ kind: "retry" }, { kind: "fix-node", node: first, problem: "settings" }],
   };
 }

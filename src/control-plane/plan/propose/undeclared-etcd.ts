@@ -1,7 +1,7 @@
 // Suggests the command that declares etcd when an undeclared etcd is unhealthy. Quorate does not assess or repair an undeclared etcd.
 
+import { setKey } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
-import { quoteWord } from "../../../core/quote";
 import { isEtcdPod } from "../../../nodes/etcd/pod";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
@@ -32,7 +32,7 @@ export function undeclaredEtcdNotes(
   const text = `etcd on ${node} is unhealthy, but Quorate cannot check or replace members until etcd is declared`;
   return [
     note("etcd-undeclared", node, text, {
-      nextStep: `quorate config set quorate:etcd ${quoteWord(JSON.stringify(etcd))}`,
+      nextStep: setKey("etcd", etcd),
     }),
   ];
 }

@@ -1,5 +1,6 @@
 // Limits `up` to the steps that its preview showed. If the nodes have changed since then, the operator must approve the new plan.
 
+import { advice, quorate } from "../../../core/advice";
 import { stepKey, stepText } from "../../../core/planned-step";
 import type { Plan } from "../../control-plane-plan";
 import { isTakeBack, isWait } from "../../step";
@@ -87,7 +88,7 @@ export class AgreedPlan {
       reason: "plan-changed",
       where: first.where,
       message: `no changes made: the nodes or the declaration changed after you approved the plan, which now also includes: ${unshown.map(stepText).join("; ")}`,
-      nextStep: "run `quorate up` again to review the current plan",
+      nextStep: advice`run ${quorate("up")} again to review the current plan`,
     } as const;
     return { steps: plan.steps, blockers: [blocker] };
   }

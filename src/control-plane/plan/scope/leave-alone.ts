@@ -1,6 +1,7 @@
 // Leaves the parts alone that `ignoreChanges` covers. They are observed and planned like all others, so their votes count and every
 // safety rule sees them. Only then are their steps held back, and their faults reported as notes.
 
+import { advice, quorate } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
 import { isEtcdStep } from "../../../etcd/steps";
 import { componentOfService } from "../../../nodes/declaration";
@@ -121,7 +122,7 @@ export function ignoredStepBlocker(node: string, step: string): Blocker {
     reason: "ignored-part-needed",
     where: node,
     message: `the repair needs a step on ${node} that ignoreChanges does not allow: ${step}`,
-    nextStep: "remove that part from ignoreChanges in the program, then run `quorate up`",
+    nextStep: advice`remove that part from ignoreChanges in the program, then run ${quorate("up")}`,
     nextActions: [{ kind: "edit-declaration", edits: [{ path: ["ignoreChanges"] }] }],
   };
 }

@@ -1,5 +1,6 @@
 // Narrows a plan for the Pulumi resources that declare only one pod or one service, rather than an entire control plane.
 
+import { advice, quorate } from "../../../core/advice";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { DeclaredPart, ScopeFacts } from "../holds/facts";
@@ -32,8 +33,7 @@ export function narrowReports(
 function withoutCaConsent(blocker: Blocker): Blocker {
   const { reason, where, message } = blocker;
   if (reason !== "certificates-ca-replaced") return blocker;
-  const nextStep =
-    "put the old CA back, as `quorate explain certificates-ca-replaced` shows; if it was replaced on purpose, renew or remove the certificates that the old CA signed";
+  const nextStep = advice`put the old CA back, as ${quorate("explain", "certificates-ca-replaced")} shows; if it was replaced on purpose, renew or remove the certificates that the old CA signed`;
   return {
     reason,
     where,

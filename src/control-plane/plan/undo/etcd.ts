@@ -1,6 +1,7 @@
 // Checks whether an earlier etcd manifest can be restored by `quorate undo`. The etcd planner plans the restart, with its quorum checks
 // and the current membership. Undo accepts that plan only if it just restarts the affected members with their existing data.
 
+import { advice, quorate } from "../../../core/advice";
 import { type JsonObject, objectsAt } from "../../../core/json";
 import { includesUrl } from "../../../core/url";
 import type { EtcdDeclaration } from "../../../etcd/declaration";
@@ -58,7 +59,7 @@ export function limitToRestarts(
     reason: "undo-etcd",
     where: node,
     message: `node ${node}: cannot restore the earlier etcd manifest: etcd needs more than a restart (${state || etcd?.assessment.clusterState.summary})`,
-    nextStep: "repair etcd with `quorate up`, or correct the declared manifest first if it is the cause",
+    nextStep: advice`repair etcd with ${quorate("up")}, or correct the declared manifest first if it is the cause`,
     nextActions: [{ kind: "investigate" }],
   };
   return { chain: [], blockers: [refusal] };

@@ -1,5 +1,6 @@
 // Decides whether `quorate undo` may bring back the earlier state of a file, and returns that state as a declaration.
 
+import { type Advice, advice, quorate } from "../../../core/advice";
 import type { ChangedFile } from "../../../core/changed-file";
 import { mapValues } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
@@ -25,7 +26,7 @@ export function undoFileBlocker(
   { node, path }: Place,
   reason: Blocker["reason"],
   why: string,
-  nextStep = "select the other files with `--node` and `--file`, or change the declaration and run `quorate up`",
+  nextStep: Advice = advice`select the other files with \`--node\` and \`--file\`, or change the declaration and run ${quorate("up")}`,
 ): Blocker {
   const message = `node ${node}: cannot undo the change to ${path}: ${why}`;
   return { reason, where: node, message, nextStep, nextActions: [{ kind: "investigate" }] };

@@ -1,6 +1,7 @@
 // The part of `quorate undo` that concerns files. Their earlier state is declared, so the usual plan writes, loads and verifies them,
 // and takes back one that fails. The drift of all other files is left alone.
 
+import { advice, quorate } from "../../../core/advice";
 import { mapValues } from "../../../core/json";
 import { renderPath } from "../../../core/property-diff";
 import type { NodeDeclaration } from "../../../nodes/declaration";
@@ -76,7 +77,7 @@ export function refuseOnNode(
       : after === undefined;
   // guard: undo-over-later-file-change
   if (!isAsWritten) {
-    const nextStep = "run `quorate history` to see whether a later run changed it; if so, undo that run first";
+    const nextStep = advice`run ${quorate("history")} to see whether a later run changed it; if so, undo that run first`;
     return [undoFileBlocker(earlier, "undo-changed", "the file has changed since that run", nextStep)];
   }
   // guard: undo-removes-required-file
@@ -87,8 +88,7 @@ export function refuseOnNode(
   const hazard = !hasNewContent(earlier) ? undefined : findHazard(node, declared, readersOf(file), files);
   // guard: undo-loads-other-damage
   if (hazard !== undefined) {
-    const nextStep =
-      "run `quorate up` to repair that file, or `quorate capture --update` and `quorate up` to keep it; then undo again";
+    const nextStep = advice`run ${quorate("up")} to repair that file, or ${quorate("capture", "--update")} and ${quorate("up")} to keep it; then undo again`;
     return [undoFileBlocker(earlier, "undo-changed", `its reader would restart while ${hazard}`, nextStep)];
   }
   return [];

@@ -1,6 +1,7 @@
 // Plans `quorate undo`. The manifests and files that a run replaced are read from the nodes' archives and planned like declared ones.
 // If any part of the undo is unsafe, all of it is refused.
 
+import { type Advice, advice, configKey, quorate } from "../../../core/advice";
 import { isoTimeText } from "../../../core/duration";
 import { type JsonObject, mapValues } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
@@ -46,7 +47,7 @@ export function checkEarlierManifest(
   text: string | undefined,
   controlPlane: ControlPlaneDeclaration,
 ): EarlierManifest | Blocker {
-  const refuse = (reason: Blocker["reason"], message: string, nextStep: string): Blocker => ({
+  const refuse = (reason: Blocker["reason"], message: string, nextStep: Advice): Blocker => ({
     reason,
     where: node,
     message: `node ${node}: cannot restore the earlier ${pod} manifest: ${message}`,
@@ -63,7 +64,7 @@ export function checkEarlierManifest(
     return refuse(
       "ignored-part-needed",
       "ignoreChanges covers this pod",
-      "select other manifests with `--node` and `--file`, or remove the path from ignoreChanges and run `quorate up` first",
+      advice`select other manifests with \`--node\` and \`--file\`, or remove the path from ignoreChanges and run ${quorate("up")} first`,
     );
   const { etcd, nodes } = controlPlane;
   if (etcd !== undefined && pod === etcdPodOf(controlPlane)) {
@@ -73,7 +74,7 @@ export function checkEarlierManifest(
       return refuse(
         "undo-etcd",
         why,
-        "put the settings that you need into the declared manifest, then run `quorate up`",
+        advice`put the settings that you need into the declared manifest, then run ${quorate("up")}`,
       );
   } else if (
     [content.pod, nodes[node]?.staticPods[pod]].some((manifest) => manifest !== undefined && isEtcdPod(manifest))
@@ -81,7 +82,7 @@ export function checkEarlierManifest(
     return refuse(
       "undo-etcd",
       "it starts etcd, but etcd is not declared, so quorum cannot be checked",
-      "declare `quorate:etcd` and the settings that you need, then run `quorate up`",
+      advice`declare ${configKey("etcd")} and the settings that you need, then run ${quorate("up")}`,
     );
   return { node, pod, writtenAtSeconds, manifest: content.pod, text };
 }
@@ -184,7 +185,7 @@ function withOwnBlockers(
   if (isBusy || isDone)
     return { ...plan, blockers: plan.blockers.filter(({ where }) => restored.some(({ node }) => node === where)) };
   if (plan.blockers.length > 0 || unfinished === undefined) return plan;
-  const nextStep = "run `quorate up`; if the declared file is the cause, correct it first";
+  const nextStep = advice`run ${quorate("up")}; if the declared file is the cause, correct it first`;
   return {
     ...plan,
     blockers: [undoFileBlocker(unfinished, "undo-unusable", "the control plane needs another repair first", nextStep)],
@@ -200,12 +201,12 @@ function withUndoAdvice(blocker: Blocker): Blocker {
       nextActions: [{ kind: "investigate" }],
     };
   if (blocker.reason === "file-needs-healthy-peers")
-    return { ...blocker, nextStep: "repair the other node, then run `quorate undo` again" };
+    return { ...blocker, nextStep: advice`repair the other node, then run ${quorate("undo")} again` };
   if (!Object.hasOwn(changeReasons, blocker.reason)) return blocker;
   const nextStep =
     blocker.reason === "etcd-downgrade"
       ? "keep this etcd version, follow etcd's downgrade procedure, or select another manifest with `--file`"
-      : "undo cannot force this change: put the old settings into the declaration, then run `quorate preview` to see what they require";
+      : advice`undo cannot force this change: put the old settings into the declaration, then run ${quorate("preview")} to see what they require`;
   const message = `${blocker.message} (here "declared" means the archived ${blocker.reason.startsWith("file-") ? "file" : "manifest"})`;
   return { ...blocker, message, nextStep, nextActions: [{ kind: "investigate" }] };
 }
@@ -243,7 +244,7 @@ function refuseChanged(
       reason: "undo-changed",
       where: node,
       message: `node ${node}: the ${pod} manifest has changed since that run: ${what}`,
-      nextStep: "run `quorate history` to see whether a later run changed it; if so, undo that run first",
+      nextStep: advice`run ${quorate("history")} to see whether a later run changed it; if so, undo that run first`,
       nextActions: [{ kind: "investigate" }],
     },
   ];
