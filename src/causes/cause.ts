@@ -1,7 +1,7 @@
 // A `Cause` checks for one possible reason why a component is not running on a node. Each `Cause` has its own file, in a subdirectory
 // for its area, such as pods/ or certificates/.
 
-import { type Advice, advice, quorate, unlessPlanShown } from "../core/advice";
+import type { Advice } from "../core/advice";
 import type { Explanation } from "../core/blocker";
 import type { Finding } from "../core/finding";
 import type { NodeFacts } from "./node-facts";
@@ -56,6 +56,3 @@ export interface DecidingError {
   readonly effect: string;
   readonly error: string;
 }
-
-/** Ends a next step that names a repair without its commands. */
-export const previewShowsHow: Advice = unlessPlanShown(advice`; run ${quorate("preview")} to see how`);

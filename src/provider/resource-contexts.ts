@@ -61,7 +61,6 @@ export class ResourceContexts {
         isPulumi: configKeys !== undefined && (run === undefined || run.order.isHistoryOnly === true),
         command: requested === undefined ? "up" : "restore",
         accept: run?.order.accept,
-        showsPlan: true,
       },
       ignoreChanges,
       probeTimeoutSeconds: run?.order.probeTimeoutSeconds,

@@ -3,7 +3,6 @@
 import { advice, quorate } from "../../core/advice";
 import { dataFaultPattern, isEnvironmentFault } from "../../nodes/etcd/log";
 import type { Cause } from "../cause";
-import { previewShowsHow } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { dataDirectoryOf, isOnlyMember, matchExitError, memberOf } from "./member";
 
@@ -30,7 +29,7 @@ export const etcdDataDamaged: Cause = {
         evidence: logged?.line ?? damage,
         nextStep: isOnlyMember(node, peers)
           ? advice`no other member has the data: in a project, ${quorate("preview")} prints the command that restores it; otherwise recover it with ${quorate("salvage")}, or restore a backup; delete nothing in ${dataDirectoryOf(node)}, because it is the only current copy`
-          : advice`replace the member if the others have quorum, or else restore the cluster${previewShowsHow}`,
+          : "replace the member if the others have quorum, or else restore the cluster",
       },
     ];
   },

@@ -1,9 +1,7 @@
 // Detects an etcd member that is needed for quorum but runs on none of the nodes. Usually it was added and never started.
 
-import { advice } from "../../core/advice";
 import { valueIn } from "../../nodes/observation";
 import type { Cause } from "../cause";
-import { previewShowsHow } from "../cause";
 import type { NodeFacts } from "../node-facts";
 
 export const etcdMemberAbsent: Cause = {
@@ -29,7 +27,7 @@ export const etcdMemberAbsent: Cause = {
         about: "etcd",
         alsoAbout: ["quorum"],
         cause: `etcd has no leader: the member at ${where} is not participating, and is not running on any of the checked nodes`,
-        nextStep: advice`start that member; if it never ran, rebuild etcd from the remaining member${previewShowsHow}`,
+        nextStep: "start that member; if it never ran, rebuild etcd from the remaining member",
       },
     ];
   },

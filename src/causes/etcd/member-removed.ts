@@ -1,8 +1,6 @@
 // Detects an etcd member that was removed from its cluster.
 
-import { advice } from "../../core/advice";
 import type { Cause } from "../cause";
-import { previewShowsHow } from "../cause";
 import { matchServerErrors, matchUnitErrors } from "../log-search";
 
 const rejection =
@@ -23,6 +21,6 @@ export const etcdMemberRemoved: Cause = {
         about: "etcd",
         cause: `the etcd cluster rejects this member: ${match[1]}`,
         evidence: line,
-        nextStep: advice`add it again as a new member${previewShowsHow}`,
+        nextStep: "add it again as a new member",
       })),
 };

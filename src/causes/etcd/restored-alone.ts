@@ -1,10 +1,8 @@
 // Detects a snapshot that was restored on one member, while the other members run on with their own data.
 
-import { advice } from "../../core/advice";
 import { majorityOf } from "../../core/majority";
 import { answered } from "../../etcd/observation";
 import type { Cause } from "../cause";
-import { previewShowsHow } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { clusterIdOf, matchExitError, memberIdOf, memberOf } from "./member";
 
@@ -41,7 +39,7 @@ export const etcdRestoredAlone: Cause = {
         about: "etcd",
         cause: `a snapshot was restored on this etcd member alone, so it cannot rejoin ${names}`,
         evidence: `restored at ${new Date(restoredAtSeconds * 1000).toISOString()}; ${clusters.join(", ")}`,
-        nextStep: advice`to keep the data of ${names}, replace this member; to go back to the snapshot, restore it on all members${previewShowsHow}`,
+        nextStep: `to keep the data of ${names}, replace this member; to go back to the snapshot, restore it on all members`,
       },
     ];
   },

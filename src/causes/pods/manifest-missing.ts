@@ -4,7 +4,6 @@ import { type Advice, advice } from "../../core/advice";
 import { quoteWord } from "../../core/quote";
 import { controlPlaneComponents } from "../../nodes/pod";
 import type { Cause } from "../cause";
-import { previewShowsHow } from "../cause";
 import type { NodeFacts } from "../node-facts";
 
 export const manifestMissing: Cause = {
@@ -51,7 +50,7 @@ function isControlPlaneNode({ pods, kubeconfigs }: NodeFacts): boolean {
 }
 
 function adviceIfGone(name: string): Advice {
-  if (name === "etcd") return advice`if it is gone, replace the member${previewShowsHow}`;
+  if (name === "etcd") return "if it is gone, replace the member";
   if (!controlPlaneComponents.includes(name))
     return "if it is gone, recreate it from the manifest on another control-plane node";
   return `if it is gone, run \`kubeadm init phase control-plane ${name.replace("kube-", "")} --config FILE\` with the cluster's configuration`;

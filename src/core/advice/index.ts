@@ -121,11 +121,6 @@ export function inProgram(given: Advice, otherwise: Advice): Advice {
   return of({ kind: "if", condition: "has-program", parts: partsOf(given), otherwise: partsOf(otherwise) });
 }
 
-/** Advice that is left out if the output already shows the repair. */
-export function unlessPlanShown(given: Advice): Advice {
-  return of({ kind: "if", condition: "shows-plan", parts: [], otherwise: partsOf(given) });
-}
-
 /** Settings to paste, printed below the text as YAML or TypeScript. */
 export function settingsBelow(choices: readonly SettingsChoice[]): Advice {
   return of({ kind: "settings", choices });

@@ -18,7 +18,7 @@ export type Part =
   | { readonly kind: "action"; readonly action: NextAction }
   | {
       readonly kind: "if";
-      readonly condition: "has-project" | "has-program" | "shows-plan";
+      readonly condition: "has-project" | "has-program";
       readonly parts: readonly Part[];
       readonly otherwise: readonly Part[];
     }
@@ -34,8 +34,6 @@ export interface Audience {
   readonly isPulumi?: boolean | undefined;
   /** Set in a run without a project: the options that select the nodes, quoted for a shell. */
   readonly nodeOptions?: string | undefined;
-  /** True if the output also shows the repair, as `preview` would. */
-  readonly showsPlan?: boolean | undefined;
   /** The command that takes `--accept`, such as "restore" or "backup create". Default: "up". */
   readonly command?: string | undefined;
   /** The IDs that `up` was given with `--accept`. Its next run needs them again. */

@@ -35,12 +35,8 @@ function leavesOf(parts: readonly Part[], audience: Audience): readonly Leaf[] {
         { kind: "command", words: commandWords(part.action) },
       ];
     if (part.kind !== "if") return part;
-    const holds = {
-      "has-project": audience.nodeOptions === undefined,
-      "has-program": audience.isHandWritten,
-      "shows-plan": audience.showsPlan,
-    };
-    return leavesOf(holds[part.condition] ? part.parts : part.otherwise, audience);
+    const holds = part.condition === "has-project" ? audience.nodeOptions === undefined : audience.isHandWritten;
+    return leavesOf(holds ? part.parts : part.otherwise, audience);
   });
 }
 
