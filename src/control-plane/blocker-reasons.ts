@@ -1,6 +1,7 @@
 // Explains each reason for refusing to change a node, by code. The etcd reasons are in src/etcd/blocker-reasons.ts.
 
 import type { Explanation } from "../core/blocker";
+import { gateReasons } from "../core/gate";
 import { restoreReasons } from "./restore-reasons";
 
 export const controlPlaneReasons = {
@@ -164,6 +165,7 @@ export const controlPlaneReasons = {
     avoid: "Do not renew the kubeconfigs with an accidental CA. The workers and your users trust only the old CA.",
   },
   ...restoreReasons,
+  ...gateReasons,
   "node-reset": {
     meaning:
       "A node has lost its manifests, certificates and kubeconfigs. If no etcd member has data, `up` leaves it unchanged.",

@@ -2,6 +2,7 @@
 // src/nodes, and etcd steps are in src/etcd.
 
 import type { CollectPkiStep } from "../certificates/steps/collect-pki";
+import type { Disturbance } from "../core/disturbance";
 import { invariantError } from "../core/errors";
 import type { StepGuidance, StepKind } from "../core/step-kind";
 import type { StepCondition } from "../etcd/step-condition";
@@ -43,6 +44,10 @@ export type AppliedStep = Exclude<ChangeStep, CollectStep | Exclude<DeliverStep,
 
 export function stepKind(step: Step): StepKind<Step, NodeEffect | EtcdEffectKind> {
   return isEtcdStep(step) ? etcdStepKind(step) : nodeStepKind(step);
+}
+
+export function disturbancesOf(step: Step): readonly Disturbance[] {
+  return stepKind(step).disturbs(step);
 }
 
 export function effectsOf(step: Step): readonly (NodeEffect | EtcdEffectKind)[] {

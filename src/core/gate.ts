@@ -88,10 +88,12 @@ function hazardsOf<Step, Refusal>(
     refusal: { reason: code, where, message: `${where}: refusing to ${situation.describe(step)}: ${why}`, nextStep },
     risk: { kind, where, facts: { subject, incarnation }, summary: `${situation.describe(step)}, although ${why}` },
   });
+  // guard: step-without-reason
   if (reason === undefined) {
     const why = `${subject} ${state === "works" ? "works" : "may work"}, and no fault, edit or drift calls for this`;
     return [...hazards, hazard("no-reason", "step-without-reason", why, `check ${subject} on ${where}`)];
   }
+  // guard: stop-last-copy
   if (reason !== "fault" && isLastCopy === true) {
     const why = `no other ${subject} is known to work`;
     return [...hazards, hazard("last-copy", "last-working-copy", why, `repair another ${subject} first`)];

@@ -1,6 +1,8 @@
 // The interface of a step kind. Each kind has one module and one template. All code that displays, rehearses or runs a step goes
 // through that module, so adding a kind needs no other changes.
 
+import type { Disturbance } from "./disturbance";
+
 /** Instructions for running a step by hand: the expected output, how to verify the result, and when to stop. */
 export interface StepGuidance {
   /** A one-line description of the step. */
@@ -20,6 +22,8 @@ export interface StepKind<Step extends { readonly kind: string }, Effect extends
   readonly kind: Step["kind"];
   /** The atomic changes, in order. A crash can occur between any two. Empty if the step only waits. */
   readonly effects: readonly Effect[];
+  /** Returns what the step disturbs. It is required, so that a new kind is never assumed to be harmless. */
+  disturbs(step: Step): readonly Disturbance[];
   /** Returns the step's line in the plan. The reason is stored in the step itself. */
   describe(step: Step): string;
   /** Returns the template variables specific to this kind. The caller adds the variables that several kinds share. */

@@ -40,9 +40,23 @@ export const storageFields = {
     ),
   isLogPurged: z.boolean().optional().describe("True if etcd has purged the first file of its WAL."),
   others: z
-    .array(z.object({ path: z.string(), writtenAtSeconds: z.number(), clusterId: z.string(), createdAtSeconds }))
+    .array(
+      z.object({
+        path: z.string(),
+        writtenAtSeconds: z.number(),
+        clusterId: z.string(),
+        createdAtSeconds,
+        isNamed: z.boolean().optional().describe("True if etcd's manifest or unit names it."),
+      }),
+    )
     .optional()
-    .describe("Unused member directories in or next to the data directory, such as member.bak. Absent: none."),
+    .describe(
+      "Unused member directories in or next to the data directory, such as member.bak, or named by etcd's definition. Absent: none.",
+    ),
+  emptyPaths: z
+    .array(z.string())
+    .optional()
+    .describe("Other paths in a stopped member's definition that hold no etcd data. Any other path is unknown."),
   lockedOutUserId: z.number().int().optional().describe("etcd's user, if it cannot use the data because root owns it."),
   ownerObstacle: z.string().optional().describe("Why restored data cannot be given to the declared owner."),
 };

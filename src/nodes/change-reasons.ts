@@ -4,7 +4,7 @@
 import type { Blocker, Explanation } from "../core/blocker";
 
 const updateOrConsent =
-  "To keep the live value, run `quorate capture --update`. To revert it, add the entry shown in the message to `allowRollback`.";
+  "To keep the live value, run `quorate capture --update`. To revert it, accept the risk that the message names.";
 
 export const changeReasons = {
   "version-newer-than-declared": {
@@ -13,6 +13,13 @@ export const changeReasons = {
     act: updateOrConsent,
     avoid:
       "Do not copy the old manifest back by hand. The newer version may have stored data that the old one cannot read.",
+  },
+  "etcd-data-moved": {
+    meaning:
+      "etcd last used another directory than its declared manifest names. The manifest is not written; other repairs continue.",
+    cause: "The data was moved, for example to a faster disk, and the declaration was not updated.",
+    act: "Declare the directory that etcd uses, and run `quorate capture --update`. If the declared directory has the right data, accept the risk that the message names.",
+    avoid: "Do not start etcd on the old copy. It looks healthy, and lacks every write since the move.",
   },
   "setting-not-revertible": {
     meaning:

@@ -8,13 +8,12 @@ import { hasNewEncryption, objectToEncryption, withProvenEncryption } from "../.
 import { updateFiles } from "../../src/control-plane/capture/files";
 import { planCaCopy } from "../../src/control-plane/plan/certificates/copy-cas";
 import { recordFiles } from "../../src/control-plane/plan/changes/applied-files";
-import { holdUndeclaredEncryption } from "../../src/control-plane/plan/gate/unverified";
-import { holdRestartWithoutKey, planKeyFiles } from "../../src/control-plane/plan/keys/files";
-import { holdRestoreWithoutKey } from "../../src/control-plane/plan/keys/in-memory";
+import { planKeyFiles } from "../../src/control-plane/plan/keys/files";
 import { planOnce } from "../../src/control-plane/plan/planner";
 import { seen } from "../../src/nodes/observation";
 import { parseCertificates } from "../../src/nodes/probe/diagnostics/certificates";
 import { observeNode } from "../../src/simulator";
+import { holdHazards } from "../control-plane/plan/hazards";
 import { kubeadmWorld } from "../simulator/worlds";
 import { expectWording } from "../wording";
 import { encryptionPath, usePkiNode } from "./pki-node";
@@ -141,11 +140,15 @@ describe("encryption keys", () => {
   });
 
   describe("in a restore", () => {
-    const steps = ["etcdStopWriters", "etcdStopMember", "startService"].map((kind) => ({ kind, node: "cp-0" }));
+    const steps = ["etcdStopWriters", "etcdStopMember", "startService"].map((kind) => ({
+      kind,
+      node: "cp-0",
+      writers: [{ kind: "static-pod", pod: "kube-apiserver" }],
+    }));
     const hold = (nodes, edit?) =>
-      holdRestoreWithoutKey({ steps, blockers: [] }, { ...factsOf(nodes, {}, edit), readHistory: () => history });
+      holdHazards({ steps, blockers: [] }, { ...factsOf(nodes, {}, edit), readHistory: () => history });
 
-    it("keep the API server and etcd running if the file is lost or changed [guard: hold-restore-without-key]", () => {
+    it("keep the API server and etcd running if the file is lost or changed [guard: restore-without-key]", () => {
       const changed = observeAfter(newSecret);
       const lost = observeAfter(`rm ${encryptionPath}`);
       const holds = [
@@ -192,13 +195,21 @@ describe("encryption keys", () => {
       expect([isCopied(intact), isCopied(observeAfter(newSecret))]).to.deep.equal([true, false]);
     });
 
-    it("are not loaded or copied on a node that was adopted while broken [guard: hold-undeclared-encryption]", () => {
+    it("are not loaded or copied on a node that was adopted while broken [guard: unverified-encryption]", () => {
       const restart = { kind: "restartPod", node: "cp-0", pod: "kube-apiserver" };
-      const copy = { kind: "copyAuthorities", node: "cp-1", from: "cp-0", settings: [encryptionPath] };
+      const copy = {
+        kind: "copyAuthorities",
+        node: "cp-1",
+        from: "cp-0",
+        authorities: [],
+        others: [],
+        added: [],
+        settings: [encryptionPath],
+      };
       const hold = (ready: boolean, marks: object) => {
         const facts = factsOf([serving(intact, afterBackup, { ready }), intact], {}, flagged);
         Object.assign(facts.controlPlane.nodes["cp-0"], marks);
-        return holdUndeclaredEncryption({ steps: [restart, copy] }, facts);
+        return holdHazards({ steps: [restart, copy] }, facts);
       };
       const marked = { unverified: "etcd is down", files: undefined };
       const holds = [hold(true, marked), hold(false, marked), hold(true, { files: undefined })];
@@ -206,12 +217,12 @@ describe("encryption keys", () => {
       expectWording(holds[0].blockers.flatMap(({ message, nextStep }) => [message, nextStep]));
     });
 
-    it("are not loaded by an API server whose containers are unknown [guard: hold-undeclared-encryption]", () => {
+    it("are not loaded by an API server whose containers are unknown [guard: unverified-encryption]", () => {
       const restart = { kind: "restartPod", node: "cp-0", pod: "kube-apiserver" };
       const containers = { kind: "unknown", reason: "crictl timed out" };
       const facts = factsOf([{ ...serving(intact, afterBackup), containers }, intact], {}, flagged);
       Object.assign(facts.controlPlane.nodes["cp-0"], { unverified: "etcd is down", files: undefined });
-      expect(holdUndeclaredEncryption({ steps: [restart] }, facts).steps).to.deep.equal([restart]);
+      expect(holdHazards({ steps: [restart] }, facts).steps).to.deep.equal([restart]);
     });
   });
 
@@ -384,7 +395,7 @@ describe("encryption keys", () => {
       const facts = factsOf([unloaded, observeAfter(`rm ${encryptionPath}`)], {}, declaring(marked));
       const steps = [{ kind: "restartPod", node: "cp-0", pod: "kube-apiserver" }];
       const { blockers } = planKeyFiles(facts, "cp-0");
-      expect(holdRestartWithoutKey({ steps, blockers }, facts).steps).to.deep.equal(steps);
+      expect(holdHazards({ steps, blockers }, facts).steps).to.deep.equal(steps);
       expect(planKeyFiles(facts, "cp-1").writes).to.deep.equal([]);
       expectWording([blockers[0].message, blockers[0].nextStep]);
       expect(capture([serving(changed, afterChange)], declaring(marked)).entry.fingerprint).to.equal(entry.fingerprint);

@@ -12,13 +12,14 @@ import { findFaults } from "../../src/control-plane/doctor/findings";
 import { isRepaired } from "../../src/control-plane/doctor/repaired-causes";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
 import { noteUnusedFileConsents } from "../../src/control-plane/plan/changes/file-changes";
-import { holdRestartWithoutKey, planKeyFiles } from "../../src/control-plane/plan/keys/files";
+import { planKeyFiles } from "../../src/control-plane/plan/keys/files";
 import { renderStep } from "../../src/control-plane/text/step-command";
 import { BackupKeySearch } from "../../src/provider/control-plane/backup-keys";
 import { readBackupCopy } from "../../src/runs/open/key-copies";
 import { chooseBackup } from "../../src/runs/restore/pki-source";
 import { observeNode } from "../../src/simulator";
 import { storeStackBackup } from "../backup/repository/stored-backups";
+import { holdHazards } from "../control-plane/plan/hazards";
 import { kubeadmWorld } from "../simulator/worlds";
 import { expectWording } from "../wording";
 import { encryptionPath, pki, usePkiNode } from "./pki-node";
@@ -173,11 +174,11 @@ describe("declared key material", () => {
     ]);
   });
 
-  it("keeps a running pod that has lost its key [guard: hold-restart-without-key]", async () => {
+  it("keeps a running pod that has lost its key [guard: restart-without-key]", async () => {
     node.change("rm $P/sa.key");
     const { blockers, facts } = await plan([], { ...node.observe(), containers: running() });
     const steps = ["kube-apiserver", "kube-scheduler"].map((pod) => ({ kind: "restartPod", node: "cp-0", pod }));
-    expect(holdRestartWithoutKey({ steps, blockers }, facts).steps).to.deep.equal([steps[0]]);
+    expect(holdHazards({ steps, blockers }, facts).steps).to.deep.equal([steps[0]]);
   });
 
   describe("an encryption configuration", () => {

@@ -2,9 +2,9 @@
 
 import { expect } from "chai";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
-import { holdRestartWithoutKey } from "../../src/control-plane/plan/keys/files";
 import { seen } from "../../src/nodes/observation";
 import { observeNode } from "../../src/simulator";
+import { holdHazards } from "../control-plane/plan/hazards";
 import { kubeadmWorld } from "../simulator/worlds";
 import { encryptionPath, pki, usePkiNode } from "./pki-node";
 
@@ -57,7 +57,7 @@ describe("key material in a rotation", () => {
     const steps = [{ kind: "restartPod", node: "cp-0", pod: "kube-apiserver" }];
     const held = [100, 300].map((startedAt) => {
       const { blockers, facts } = plan([running(changed, startedAt)]);
-      return holdRestartWithoutKey({ steps, blockers }, facts).steps;
+      return holdHazards({ steps, blockers }, facts).steps;
     });
     expect(held).to.deep.equal([steps, []]);
   });

@@ -23,7 +23,7 @@ import { recordApplied } from "./changes/last-applied";
 import { consentsOf } from "./consents";
 import { recordLoaded } from "./files/loaded";
 import type { History, RecordedState, StoredSnapshots } from "./history";
-import { applyScopeRules } from "./holds/apply";
+import { applyApprovalRules, applyScopeRules, gateThen, type Pass } from "./holds/apply";
 import type { DeclaredPart, PassFacts } from "./holds/facts";
 import { requestApiChecks } from "./keys/in-memory";
 import { planControlPlane } from "./propose/control-plane";
@@ -76,8 +76,6 @@ export interface PlannerOptions
     | undefined;
 }
 
-type Pass = (plan: Plan, facts: PassFacts) => Plan;
-
 const emptyPlan: Plan = { drifts: [], steps: [], blockers: [], problems: [], notes: [] };
 
 /** Makes the plans of one run, and remembers the cluster that it first observed. */
@@ -125,10 +123,9 @@ export class Planner {
       // Keep the steps that this run may take.
       (plan) => narrowReports(plan, declares, observations),
       applyScopeRules,
-      withWaitsInScope,
-      (plan) => reportIgnored(plan, controlPlane),
+      // Hold the steps that have no reason, or a risk without consent.
+      gateThen(applyApprovalRules, withWaitsInScope, (plan) => reportIgnored(plan, controlPlane)),
       // Word the result.
-      (plan) => withAccepted(plan, facts.consents),
       (plan) => withNextActions(plan, controlPlane),
       (plan) => this.wordAdvice(plan),
     ];
@@ -154,7 +151,7 @@ export class Planner {
 
   private newConsents(): Consents {
     const { controlPlane, onlyNodes } = this.options;
-    return consentsOf(controlPlane, { lasting: this.lasting, onlyNodes });
+    return consentsOf(controlPlane, { lasting: this.lasting, hasTakenBack: this.hasTakenBack, onlyNodes });
   }
 
   private wordAdvice(plan: Plan): Plan {
@@ -269,9 +266,9 @@ export class Planner {
   private make({ controlPlane, observations, history }: PlannerInput, onEtcd?: (input: EtcdPlanInput) => void): Plan {
     const { parts, isUndo, onlyNodes = [] } = this.options;
     const consents = this.newConsents();
-    const scope = { consents, onlyNodes, isUndo, retriesRejected: onlyNodes.length > 0 && !this.hasTakenBack };
+    const scope = { consents, onlyNodes, isUndo };
     if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
-    const plan = guardChanges(controlPlane, observations, history.lastApplied, (allowed, limits) => {
+    const plan = guardChanges(controlPlane, observations, history.lastApplied, consents, (allowed, limits) => {
       const makeEtcdPlan: EtcdPlanner = (input) => {
         onEtcd?.({ ...input, ...limits });
         return (parts?.planEtcd ?? planEtcd)({ ...input, ...limits, consents });

@@ -109,6 +109,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       isLogPurged: valuesOf(records, "wal-purged").length > 0 || undefined,
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
       others: parseOtherData(records),
+      emptyPaths: textsAt("no-data").length === 0 ? undefined : [...textsAt("no-data")],
       identity,
       // Absent when the tool could not read the database.
       offline,
@@ -151,13 +152,21 @@ function positive(digits = ""): number | undefined {
 
 /** Parses the output of templates/etcd/parts/other-data.hbs. */
 function parseOtherData(records: readonly ProbeRecord[]): EtcdData["others"] {
+  const named = valuesOf(records, "named-data").map(([path = ""]) => decodeText(path));
   const others = valuesOf(records, "other-data").flatMap((values) => {
     const [path = "", time, head = "", start = ""] = values.map((value) => decodeText(value));
     const writtenAtSeconds = positive(time);
     const clusterId = parseWalHead(head)?.clusterId;
     // The path is printed in a command, between backticks.
     if (writtenAtSeconds === undefined || clusterId === undefined || /[`\p{C}]/u.test(path)) return [];
-    return [{ path, writtenAtSeconds, clusterId, ...knownFields({ createdAtSeconds: parseCreationTime(start) }) }];
+    return [
+      {
+        path,
+        writtenAtSeconds,
+        clusterId,
+        ...knownFields({ createdAtSeconds: parseCreationTime(start), isNamed: named.includes(path) || undefined }),
+      },
+    ];
   });
-  return others.length === 0 ? undefined : others;
+  return others.length === 0 ? undefined : [...new Map(others.map((other) => [other.path, other])).values()];
 }

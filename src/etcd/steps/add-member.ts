@@ -11,7 +11,7 @@ import { newMemberId } from "../world/new-ids";
 import { isFullyConnected } from "../world/raft";
 import { type AskedMember, askCluster } from "../world/request";
 import { verifyMemberList } from "./guidance";
-import { type EtcdStepKind, stepOn } from "./step-kind";
+import { disturbsSettings, type EtcdStepKind, stepOn } from "./step-kind";
 import { peerUrlVariables } from "./variables";
 
 /**
@@ -39,6 +39,7 @@ export const addingMember: EtcdStepKind<ReturnType<typeof addMember>, "addEtcdMe
   kind: "etcdAddMember",
   effects: ["addEtcdMember"],
   needs: ["data", "service", "definition", "certificates"],
+  disturbs: disturbsSettings,
   describe: (step) =>
     `add member ${step.memberName} at ${peerUrlsOf(step).join(",")}${step.isLearner ? " as a learner" : ""}`,
   variables: (step) => ({ memberName: step.memberName, ...peerUrlVariables(step), isLearner: step.isLearner }),

@@ -7,7 +7,7 @@ import { noOutputExpected } from "../../core/step-kind";
 import { etcdOf, type Planning, settingsOf } from "../planning";
 import { podNameOf } from "../runners";
 import { hasProcess } from "../world/etcd-world";
-import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
+import { changeOwnNode, disturbsVoteAndData, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 
 const mayRestartKubelet =
   "No output, unless the kubelet still has the removed etcd pod after 25 s. It is then restarted.";
@@ -22,6 +22,7 @@ export const archivingData: EtcdStepKind<ReturnType<typeof archiveData>, "archiv
   effects: ["archiveEtcdData"],
   effectsWithWal: ["archiveEtcdWal", "archiveEtcdData"],
   needs: ["data", "service", "definition"],
+  disturbs: disturbsVoteAndData,
   describe: ({ at, innerArchive }) =>
     `move the old data from ${[at.dataDirectory, at.walDirectory ?? []].flat().join(" and ")} to ${innerArchive ?? at.archiveDirectory}`,
   variables: ({ at }) => ({ pod: podNameOf(at.runner) ?? "" }),

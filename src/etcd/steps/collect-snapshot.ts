@@ -1,5 +1,6 @@
 // Copies a snapshot from the node to the operator's machine. The copy is kept only if its checksum matches.
 
+import { disturbsNothing } from "../../core/disturbance";
 import type { Planning } from "../planning";
 import { parseVariantFile } from "../variant";
 import { happened, refused, worldNode } from "../world/etcd-world";
@@ -34,6 +35,7 @@ export const collectingSnapshot: EtcdStepKind<EtcdCollectSnapshotStep, "collectE
   kind: "etcdCollectSnapshot",
   effects: ["collectEtcdSnapshot"],
   needs: ["snapshots"],
+  disturbs: disturbsNothing,
   describe: (step) =>
     `copy ${step.path} to ${step.localFile ?? "a file"} on this machine${step.isVariant === true ? variantExplanation : ""}`,
   variables: ({ path }) => ({ path }),

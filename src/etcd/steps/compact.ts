@@ -1,5 +1,6 @@
 // Compacts etcd's history up to a revision.
 
+import { onNode } from "../../core/disturbance";
 import { stopOnError } from "../../core/step-kind";
 import { databaseBytesOn, type Planning } from "../planning";
 import { askCluster } from "../world/request";
@@ -16,6 +17,7 @@ export const compacting: EtcdStepKind<ReturnType<typeof compact>, "compactEtcd">
   kind: "etcdCompact",
   effects: ["compactEtcd"],
   needs: ["hash", "snapshots"],
+  disturbs: (step) => onNode(step, "data", step.at.dataDirectory),
   describe: (step) => `compact the history up to revision ${step.revision}`,
   variables: (step) => ({ revision: step.revision, timeoutFlag: timeoutFlag(step) }),
   guide: (step) => ({

@@ -5,7 +5,7 @@ import { databaseBytesOn, type Planning, settingsOf } from "../planning";
 import { withoutVote } from "../vote-count";
 import { askMember } from "../world/request";
 import { verifyEndpointStatus } from "./guidance";
-import { type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
+import { disturbsVote, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 import { neededBytes, timeoutFlag } from "./variables";
 
 /**
@@ -25,6 +25,7 @@ export const defragmenting: EtcdStepKind<ReturnType<typeof defragment>, "defragm
   kind: "etcdDefragment",
   effects: ["defragmentEtcd"],
   needs: ["hash", "data", "snapshots"],
+  disturbs: disturbsVote,
   describe: () => "defragment the database",
   variables: (step) => ({
     timeoutFlag: timeoutFlag(step),

@@ -1,5 +1,6 @@
 // Copies a snapshot from the operator's machine to the node. The file is streamed to the standard input of the step's script.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import { diskSpaceForDatabase, reservedDiskBytes } from "../database-size";
@@ -20,6 +21,7 @@ export const deliveringSnapshot: EtcdStepKind<EtcdDeliverSnapshotStep, "deliverE
   kind: "etcdDeliverSnapshot",
   effects: ["deliverEtcdSnapshot"],
   needs: ["snapshots"],
+  disturbs: disturbsNothing,
   describe: (step) =>
     `copy the ${step.localFile ? `snapshot ${step.localFile}` : "collected snapshot"} from this machine to ${step.path}`,
   variables: (step) => ({

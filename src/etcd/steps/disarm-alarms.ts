@@ -3,7 +3,7 @@
 import type { Planning } from "../planning";
 import { askCluster } from "../world/request";
 import { verifyWithEtcdctl } from "./guidance";
-import { type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
+import { disturbsSettings, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 
 export function disarmAlarms(planning: Planning, node: string, reason: string) {
   return stepOn("etcdDisarmAlarms", planning, node, "alarms", reason);
@@ -13,6 +13,7 @@ export const disarmingAlarms: EtcdStepKind<ReturnType<typeof disarmAlarms>, "dis
   kind: "etcdDisarmAlarms",
   effects: ["disarmEtcdAlarms"],
   needs: ["hash"],
+  disturbs: disturbsSettings,
   describe: () => "disarm the alarms",
   variables: () => ({}),
   guide: (step) => ({

@@ -4,7 +4,7 @@
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import { type Planning, settingsOf } from "../planning";
-import { changeOwnNode, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
+import { changeOwnNode, disturbsSettings, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 
 export function makeMemberDirectory(planning: Planning, node: string) {
   const reason = `the etcd job on ${node} joins only if a member directory exists; without it, index 0 starts a new cluster`;
@@ -16,6 +16,7 @@ export const makingMemberDirectory: EtcdStepKind<ReturnType<typeof makeMemberDir
   kind: "etcdMakeMemberDirectory",
   effects: ["makeEtcdMemberDirectory"],
   needs: ["data", "service"],
+  disturbs: disturbsSettings,
   describe: ({ at }) => `create the empty directory ${at.dataDirectory}/member`,
   variables: () => ({}),
   guide: ({ at }) => ({

@@ -5,7 +5,7 @@ import { isSameId, type MemberId } from "../member-id";
 import type { Planning } from "../planning";
 import { askCluster } from "../world/request";
 import { verifyEndpointStatus } from "./guidance";
-import { type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
+import { disturbsSettings, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 
 /** `transferee` is the node of the voter that becomes the leader. */
 export function moveLeader(planning: Planning, leader: string, transferee: string, toMemberId: MemberId) {
@@ -17,6 +17,7 @@ export const movingLeader: EtcdStepKind<ReturnType<typeof moveLeader>, "moveEtcd
   kind: "etcdMoveLeader",
   effects: ["moveEtcdLeader"],
   needs: ["certificates"],
+  disturbs: disturbsSettings,
   describe: (step) => `transfer leadership to ${step.subject}`,
   variables: ({ toMemberId }) => ({ toMemberId }),
   guide: (step) => ({

@@ -6,7 +6,7 @@ import { type Planning, settingsOf } from "../planning";
 import { pausedFields } from "../world/boot";
 import { verifyStopped } from "./guidance";
 import { manifestLocationOf } from "./manifests";
-import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
+import { changeOwnNode, disturbsVote, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 
 export function pauseMember(planning: Planning, node: string, reason: string) {
   const base = stepOn("etcdPauseMember", planning, node, settingsOf(planning, node).name, reason);
@@ -17,6 +17,7 @@ export const pausingMember: EtcdStepKind<ReturnType<typeof pauseMember>, "pauseE
   kind: "etcdPauseMember",
   effects: ["pauseEtcdMember"],
   needs: ["data", "service", "definition"],
+  disturbs: disturbsVote,
   describe: ({ place }) =>
     place === undefined ? "keep etcd from starting" : `move ${place.fileName} out of the manifest directory`,
   variables: () => ({}),

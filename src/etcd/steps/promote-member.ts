@@ -8,7 +8,7 @@ import { withVote } from "../vote-count";
 import { memberData } from "../world/etcd-world";
 import { type Answer, type AskedMember, askCluster, changeEntry } from "../world/request";
 import { verifyEndpointStatus } from "./guidance";
-import { type EtcdStepKind, stepOn } from "./step-kind";
+import { disturbsSettings, type EtcdStepKind, stepOn } from "./step-kind";
 
 /** `memberId` is undefined if the member has not been added yet, because etcd assigns the ID only then. */
 export function promoteMember(planning: Planning, survivor: string, node: string, memberId: MemberId | undefined) {
@@ -37,6 +37,7 @@ export const promotingMember: EtcdStepKind<
   kind: "etcdPromoteMember",
   effects: ["promoteEtcdMember", "compareEtcdHashes"],
   needs: [],
+  disturbs: disturbsSettings,
   describe: (step) => `promote ${step.subject} to voter and compare its data hash`,
   variables: ({ probeTimeoutSeconds, memberId, at, promotedClientUrl, voterUrls = [at.clientUrl] }) => ({
     voters: voterUrls.map((url, turn) => ({ turn, words: etcdctlCommand(at.client, url, probeTimeoutSeconds) })),

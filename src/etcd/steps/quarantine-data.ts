@@ -1,6 +1,7 @@
 // Marks a member's data as bad before the member is stopped. Without the marker, the stopped member would look as if its data were intact.
 // The marker contains the member ID, so it does not apply to the replacement member.
 
+import { onNode } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
 import type { MemberId } from "../member-id";
@@ -15,6 +16,7 @@ export const quarantiningData: EtcdStepKind<ReturnType<typeof quarantineData>, "
   kind: "etcdQuarantineData",
   effects: ["quarantineEtcdData"],
   needs: ["data"],
+  disturbs: (step) => onNode(step, "data", step.at.dataDirectory),
   describe: (step) => `quarantine the data of member ${step.memberId} so that it is not used again`,
   variables: ({ memberId, at }) => ({ memberId, mark: `${at.archiveDirectory}/quarantined-${memberId}` }),
   guide: ({ memberId, at }) => ({

@@ -1,5 +1,6 @@
 // Removes a member from the cluster. Runs on the node of another member (`survivor`).
 
+import { onNode } from "../../core/disturbance";
 import { majorityOf } from "../../core/majority";
 import { isSameId, type MemberId } from "../member-id";
 import type { EtcdMember } from "../observation";
@@ -17,6 +18,7 @@ export const removingMember: EtcdStepKind<ReturnType<typeof removeMember>, "remo
   kind: "etcdRemoveMember",
   effects: ["removeEtcdMember"],
   needs: ["data", "service", "definition", "certificates", "snapshots"],
+  disturbs: (step) => onNode(step, "vote", step.memberId),
   describe: ({ memberId, memberName }) => `remove member ${memberId}${memberName === "" ? "" : ` (${memberName})`}`,
   variables: ({ memberId }) => ({ memberId }),
   guide: (step) => ({

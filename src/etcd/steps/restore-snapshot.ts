@@ -21,7 +21,7 @@ import {
   worldNode,
 } from "../world/etcd-world";
 import { kubeSystemUidOf } from "../world/kube-system";
-import { type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
+import { disturbsVoteAndData, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 import { fileVariables, neededBytes } from "./variables";
 
 interface RestoredSnapshot {
@@ -64,6 +64,7 @@ export const restoringSnapshot: EtcdStepKind<
   effects: ["restoreEtcdSnapshot", "installEtcdData"],
   effectsWithWal: ["restoreEtcdSnapshot", "installEtcdData", "installEtcdWal"],
   needs: ["data", "service", "definition", "snapshots"],
+  disturbs: disturbsVoteAndData,
   describe: (step) => `restore ${step.path} as a new cluster`,
   variables: (step) => ({
     path: step.path,

@@ -3,7 +3,7 @@
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
 import { type Planning, settingsOf } from "../planning";
 import { verifyEndpointStatus } from "./guidance";
-import { changeOwnNode, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
+import { changeOwnNode, disturbsSettings, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 
 export function resumeService(planning: Planning, node: string, reason: string) {
   return stepOn("etcdResumeService", planning, node, settingsOf(planning, node).name, reason);
@@ -13,6 +13,7 @@ export const resumingService: EtcdStepKind<ReturnType<typeof resumeService>, "re
   kind: "etcdResumeService",
   effects: ["resumeEtcdService"],
   needs: ["data", "service", "definition"],
+  disturbs: disturbsSettings,
   describe: () => "re-enable automatic restarts of etcd",
   variables: () => ({}),
   guide: (step) => ({

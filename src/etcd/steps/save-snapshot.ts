@@ -1,5 +1,6 @@
 // Saves a snapshot from the node's endpoint or from a stopped member's files, verifies it, and renames it to its final name.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
 import { diskSpaceForDatabase } from "../database-size";
 import { isSameId } from "../member-id";
@@ -45,6 +46,7 @@ export const savingSnapshot: EtcdStepKind<
   kind: "etcdSaveSnapshot",
   effects: ["saveEtcdSnapshot", "verifyEtcdSnapshot", "keepEtcdSnapshot"],
   needs: ["data", "service", "snapshots"],
+  disturbs: disturbsNothing,
   describe: (step) =>
     step.isOfFiles === true
       ? `save a snapshot of the stopped member's files to ${step.path} and verify it; ${lastWritesCaveat}`

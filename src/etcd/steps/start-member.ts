@@ -11,7 +11,7 @@ import { etcdRunnerKinds, podNameOf } from "../runners";
 import { endProcess } from "../world/boot";
 import { verifyMemberList } from "./guidance";
 import { manifestLocationOf } from "./manifests";
-import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
+import { changeOwnNode, disturbsVoteAndData, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 
 /** `members` must be the cluster's exact member list, including this member, sorted by name. */
 export function startMember(
@@ -66,6 +66,7 @@ export const startingMember: EtcdStepKind<
   kind: "etcdStartMember",
   effects: ["writeEtcdMembership", "startEtcdService"],
   needs: ["data", "service", "definition", "certificates"],
+  disturbs: disturbsVoteAndData,
   describe: ({ initialCluster: members, place, manifest, rewrite, at, lockedOutUserId, isReload }) => {
     const peers = membersOf(members)
       .map(({ name }) => name)

@@ -1,6 +1,7 @@
 // The interface of an etcd step kind. It extends the generic StepKind with the step's impact on votes, its preconditions and the
 // simulation of its effects (the atomic changes that make up the step). Each kind has its own module and is listed in kinds.ts.
 
+import { type Disturbance, onNode } from "../../core/disturbance";
 import type { StepKind } from "../../core/step-kind";
 import type { AssessedMember, EtcdQuorum } from "../assessment";
 import { type Planning, settingsOf } from "../planning";
@@ -89,6 +90,19 @@ export function keepVotes(votes: VoteCount): VoteCount {
 /** Returns the vote count after a step that costs its node's vote, even temporarily. */
 export function loseOwnVote(votes: VoteCount, { node }: EtcdStepBase): VoteCount {
   return withoutVote(votes, node);
+}
+
+export function disturbsVote(step: EtcdStepBase): readonly Disturbance[] {
+  return onNode(step, "vote", "etcd");
+}
+
+export function disturbsVoteAndData(step: EtcdStepBase): readonly Disturbance[] {
+  return [...disturbsVote(step), ...onNode(step, "data", step.at.dataDirectory)];
+}
+
+/** For a change to the cluster's members, leader or alarms, or to a member's set-up, that costs no vote. */
+export function disturbsSettings(step: EtcdStepBase): readonly Disturbance[] {
+  return onNode(step, "settings", "etcd");
 }
 
 /** Returns the fields common to all steps. */

@@ -6,7 +6,7 @@ import { endProcess, pausedFields } from "../world/boot";
 import { hasProcess } from "../world/etcd-world";
 import { verifyStopped } from "./guidance";
 import { manifestLocationOf } from "./manifests";
-import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
+import { changeOwnNode, disturbsVote, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 
 /**
  * How long to wait for etcd to stop. etcd itself exits in seconds. But the kubelet checks manifests only every 20 s, and then allows a
@@ -30,6 +30,7 @@ export const stoppingMember: EtcdStepKind<StopMemberStep, "pauseEtcdService" | "
   kind: "etcdStopMember",
   effects: ["pauseEtcdService", "stopEtcdService"],
   needs: ["data", "service", "definition"],
+  disturbs: disturbsVote,
   describe: ({ isPermanent }) => `stop etcd and keep it from restarting${isPermanent ? " (the node is retired)" : ""}`,
   variables: ({ timeoutSeconds, isPermanent = false }) => ({ timeoutSeconds, isPermanent }),
   guide: (step) => ({

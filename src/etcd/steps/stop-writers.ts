@@ -1,6 +1,7 @@
 // Stops the API servers (the "writers" to etcd) while a lost cluster is restored.
 
 import { basename } from "node:path";
+import { onNode } from "../../core/disturbance";
 import { noOutputExpected } from "../../core/step-kind";
 import type { EtcdWriter } from "../declared-fields";
 import type { Planning } from "../planning";
@@ -27,6 +28,8 @@ export const stoppingWriters: EtcdStepKind<ReturnType<typeof stopWriters>, "stop
   kind: "etcdStopWriters",
   effects: ["stopEtcdWriters"],
   needs: ["service"],
+  disturbs: (step) =>
+    onNode(step, "process", ...step.writers.map((writer) => (writer.kind === "static-pod" ? writer.pod : writer.name))),
   describe: () => "stop the API server",
   variables: ({ at: { runner }, manifestDirectory, pausedDirectory, writers }) => {
     const monit = "monit" in runner ? runner.monit : "monit";

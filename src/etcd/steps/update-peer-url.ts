@@ -1,5 +1,6 @@
 // Updates a member's peer URL. Runs on the node of a member that is still healthy (`survivor`).
 
+import { onNode } from "../../core/disturbance";
 import { stopOnError } from "../../core/step-kind";
 import type { MemberId } from "../member-id";
 import { peerUrlsOf } from "../membership";
@@ -29,6 +30,7 @@ export const updatingPeerUrl: EtcdStepKind<ReturnType<typeof updatePeerUrl>, "up
   kind: "etcdUpdatePeerUrl",
   effects: ["updateEtcdPeerUrl"],
   needs: ["data", "certificates"],
+  disturbs: (step) => onNode(step, "vote", step.memberId),
   describe: (step) => `update the peer URL of member ${step.memberId} to ${peerUrlsOf(step).join(",")}`,
   variables: (step) => ({ memberId: step.memberId, ...peerUrlVariables(step) }),
   guide: (step) => ({

@@ -1,5 +1,6 @@
 // Waits until a member responds and has caught up with its cluster. Changes nothing.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { noOutputExpected } from "../../core/step-kind";
 import { secondsForDatabase } from "../database-size";
 import { databaseBytes, type Planning } from "../planning";
@@ -24,6 +25,7 @@ export const waitingForMember: EtcdStepKind<ReturnType<typeof waitForMember>, ne
   kind: "etcdWaitForMember",
   effects: [],
   needs: [],
+  disturbs: disturbsNothing,
   describe: ({ isVoter, timeoutSeconds }) =>
     `wait for etcd to respond${isVoter ? " as a voter" : ""} (timeout ${timeoutSeconds} s)`,
   variables: ({ isVoter, timeoutSeconds }) => ({

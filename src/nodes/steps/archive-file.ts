@@ -7,10 +7,10 @@ import { removeFile } from "../world/disk";
 import {
   archiveOf,
   archiveOldFile,
+  disturbsFile,
   type FileChangeStep,
   fileChangeVariables,
   findFileChange,
-  reachOfFileStep,
   recordFileChange,
 } from "./file-step";
 import type { NodeStepKind } from "./step-kind";
@@ -22,7 +22,7 @@ export const archiveFile: NodeStepKind<ArchiveFileStep, "archiveOldFile" | "reco
   effects: ["archiveOldFile", "recordFileChange", "removeFile"],
   needs: ["files", "services", "containers"],
   subject: (step) => step.path,
-  reach: reachOfFileStep,
+  disturbs: disturbsFile,
   describe: (step) => `move ${step.path} to ${archiveOf(step)}`,
   variables: (step) => ({ ...fileChangeVariables(step), target: `./${basename(step.path)}` }),
   guide: ({ path }) => ({

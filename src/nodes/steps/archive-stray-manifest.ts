@@ -1,5 +1,6 @@
 // The step that moves a stray file out of the manifest directory, so that the kubelet does not run it as another pod.
 
+import { onNode } from "../../core/disturbance";
 import { bytesOfName, hasRawBytes } from "../../core/file-name";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
@@ -22,7 +23,7 @@ export const archiveStrayManifest: NodeStepKind<ArchiveStrayManifestStep, "moveM
   effects: ["moveManifestToArchive"],
   needs: ["manifests", "containers"],
   subject: (step) => step.fileName,
-  reach: (step) => ({ kind: "file-removed", fileName: step.fileName }),
+  disturbs: (step) => [...onNode(step, "settings", manifestPath(step)), ...onNode(step, "process", step.duplicateOf)],
   describe: (step) =>
     `move ${JSON.stringify(step.fileName)} from ${step.manifestDirectory} to ${step.archiveDirectory}`,
   variables(step) {

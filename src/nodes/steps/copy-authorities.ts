@@ -1,6 +1,7 @@
 // The step that replaces a node's CAs and service account keys with copies from another node.
 
 import { sharesFingerprint } from "../../certificates/observation";
+import { onNode } from "../../core/disturbance";
 import { replaceWordEdit } from "../../core/quote";
 import type { NodeWorld } from "../simulated-node";
 import { nodeOf, withNode } from "../world/node-world";
@@ -49,7 +50,7 @@ export const copyAuthorities: NodeStepKind<CopyAuthoritiesStep, "receiveAuthorit
   effects: ["receiveAuthorities", "installAuthorities"],
   needs: ["clues-certificates"],
   subject: () => "authorities",
-  reach: () => ({ kind: "nothing" }),
+  disturbs: (step) => onNode(step, "access", ...filesToCopy(step)),
   describe: ({ from, authorities }) =>
     `copy ${authorities[0]?.path}${authorities.length > 1 ? " and related files" : ""} from ${from}`,
   variables: (step) => {

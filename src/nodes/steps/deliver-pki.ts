@@ -1,6 +1,7 @@
 // The step that writes a backup's certificates, keys and settings to a node, with their links, directories and owners.
 
 import { countText } from "../../core/count";
+import { onNode } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
 import { stopOnError } from "../../core/step-kind";
 import type { NodeWorld } from "../simulated-node";
@@ -34,7 +35,7 @@ export const deliverPki: NodeStepKind<DeliverPkiStep, "stagePki" | "installPki">
   effects: ["stagePki", "installPki"],
   needs: ["services"],
   subject: () => "backup files",
-  reach: () => ({ kind: "nothing" }),
+  disturbs: (step) => onNode(step, "access", ...step.paths, ...(step.links ?? [])),
   describe: ({ paths, archiveDirectory }) =>
     `write ${countText(paths.length, "file")} from the backup${archiveDirectory === undefined ? "" : ` (the old files are archived in ${archiveDirectory})`}`,
   variables: (step) => ({

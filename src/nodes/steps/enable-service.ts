@@ -1,5 +1,6 @@
 // Enables a systemd unit, so that it starts at boot. The step neither starts nor unmasks the unit.
 
+import { onNode } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
 import { setServiceEnabled } from "../world/services";
@@ -12,7 +13,7 @@ export const enableService: NodeStepKind<ServiceStep<"enableService">, "enableSe
   needs: ["services"],
   subject: (step) => step.service,
   // Nothing starts now. `holdUnsafeEnables` covers the etcd member that the next boot would start.
-  reach: () => ({ kind: "nothing" }),
+  disturbs: (step) => onNode(step, "settings", step.service),
   describe: (step) => `enable ${step.service} at boot`,
   variables: () => ({}),
   guide: ({ service }) => ({

@@ -1,13 +1,14 @@
 // Code shared by the steps that replace or remove a declared file.
 
 import { basename, dirname, join } from "node:path";
+import { type Disturbance, onNode } from "../../core/disturbance";
 import { knownFields } from "../../core/known-fields";
 import type { ObservedFile } from "../files/observation";
 import { type FileRecordNote, recordDirectory, recordPath } from "../files/record";
 import type { NodeWorld } from "../simulated-node";
 import { diskOf, fileAt, nodeSeconds, withDisk } from "../world/disk";
 import { archiveName } from "../world/manifest-files";
-import type { NodeStepBase, NodeStepSideEffect } from "./step-kind";
+import type { NodeStepBase } from "./step-kind";
 
 export interface FileStep<Kind extends string = string> extends NodeStepBase {
   readonly kind: Kind;
@@ -16,8 +17,9 @@ export interface FileStep<Kind extends string = string> extends NodeStepBase {
   readonly wakes?: string;
 }
 
-export function reachOfFileStep({ wakes }: FileStep): NodeStepSideEffect {
-  return wakes === undefined ? { kind: "nothing" } : { kind: "service-started", service: wakes };
+export function disturbsFile(step: FileStep): readonly Disturbance[] {
+  const kind = step.kind === "setFileAttributes" ? "access" : "settings";
+  return [...onNode(step, kind, step.path), ...onNode(step, "pods", step.wakes)];
 }
 
 export interface FileChangeStep<Kind extends string = string> extends FileStep<Kind> {

@@ -1,5 +1,6 @@
 // The step that makes systemd read its unit files again. It restarts nothing.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
 import { loadUnits } from "../world/disk";
@@ -16,7 +17,7 @@ export const reloadUnits: NodeStepKind<ReloadUnitsStep, "reloadUnits"> = {
   effects: ["reloadUnits"],
   needs: ["files", "services"],
   subject: (step) => step.unit,
-  reach: () => ({ kind: "nothing" }),
+  disturbs: disturbsNothing,
   describe: (step) => `reload the unit files of ${step.unit}`,
   variables: () => ({}),
   guide: ({ unit }) => ({

@@ -2,6 +2,7 @@
 
 import { type AddressChange, daySeconds, type RenewedCertificate } from "../../certificates/renewal";
 import { countText } from "../../core/count";
+import { onNode } from "../../core/disturbance";
 import { replaceWordEdit } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import type { NodeWorld } from "../simulated-node";
@@ -48,8 +49,11 @@ export const renewCertificates: NodeStepKind<
   effects: ["signCertificates", "stopCertificateUsers", "installCertificates", "startCertificateUsers"],
   needs: ["clues-certificates", "manifests", "containers", "services"],
   subject: ({ isOfEtcd }) => (isOfEtcd ? "etcd" : "node"),
-  reach: ({ restarted }) =>
-    restarted === undefined ? { kind: "nothing" } : { kind: "service-started", service: restarted.service },
+  disturbs: (step) => [
+    ...onNode(step, "access", ...step.certificates.map(({ path }) => path)),
+    ...onNode(step, "process", step.restarted?.service, ...(step.restarted?.programs ?? [])),
+    ...onNode(step, "pods", step.restarted?.service),
+  ],
   describe: ({ certificates, restarted }) => {
     const [first] = certificates;
     const what =

@@ -1,5 +1,6 @@
 // Ends the process of a control-plane pod, so that the kubelet starts it again and it reads its files again.
 
+import { onNode } from "../../core/disturbance";
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
 import { nodeOf, withNode } from "../world/node-world";
 import type { NodeStepBase, NodeStepKind } from "./step-kind";
@@ -19,8 +20,7 @@ export const restartPod: NodeStepKind<RestartPodStep, "stopPodProcess"> = {
   effects: ["stopPodProcess"],
   needs: ["containers", "services"],
   subject: (step) => step.pod,
-  // etcd is never restarted this way, and depends on no other pod.
-  reach: () => ({ kind: "nothing" }),
+  disturbs: (step) => onNode(step, "process", step.pod),
   describe: (step) => `restart ${step.pod}`,
   variables: ({ recreatesSandbox }) => ({ recreatesSandbox }),
   guide: (step) => ({

@@ -1,5 +1,6 @@
 // Restarts a service.
 
+import { onNode } from "../../core/disturbance";
 import { loadUnits } from "../world/disk";
 import * as services from "../world/services";
 import { guideServiceStep, managerCommands, type ServiceStep } from "./service-step";
@@ -10,7 +11,7 @@ export const restartService: NodeStepKind<ServiceStep<"restartService">, "restar
   effects: ["restartService"],
   needs: ["services", "manifests"],
   subject: (step) => step.service,
-  reach: (step) => ({ kind: "service-started", service: step.service }),
+  disturbs: (step) => [...onNode(step, "process", step.service), ...onNode(step, "pods", step.service)],
   describe: (step) => `restart ${step.service}`,
   variables: (step) => managerCommands(step, "restart"),
   guide: (step) => guideServiceStep(step, "Restart"),

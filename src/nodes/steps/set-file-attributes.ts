@@ -4,7 +4,7 @@ import { knownFields } from "../../core/known-fields";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
 import { fileAt, setAttributes } from "../world/disk";
-import { type FileStep, reachOfFileStep } from "./file-step";
+import { disturbsFile, type FileStep } from "./file-step";
 import type { NodeStepKind } from "./step-kind";
 
 export interface SetFileAttributesStep extends FileStep<"setFileAttributes"> {
@@ -18,7 +18,7 @@ export const setFileAttributes: NodeStepKind<SetFileAttributesStep, "setFileAttr
   effects: ["setFileAttributes"],
   needs: ["files", "services"],
   subject: (step) => step.path,
-  reach: reachOfFileStep,
+  disturbs: disturbsFile,
   describe: (step) => `set ${attributesText(step)} on ${step.path}`,
   variables: (step) => ({ owner: step.owner, mode: step.mode, change: `${attributesText(step)} on ${step.path}` }),
   guide: (step) => ({

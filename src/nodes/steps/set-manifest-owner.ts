@@ -1,5 +1,6 @@
 // The step that sets a manifest's owner to the declared one.
 
+import { onNode } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
 import { setManifestAttributes } from "../world/manifest-files";
@@ -17,7 +18,7 @@ export const setManifestOwner: NodeStepKind<SetManifestOwnerStep, "setManifestOw
   effects: ["setManifestOwner"],
   needs: ["manifests"],
   subject: (step) => step.fileName,
-  reach: () => ({ kind: "nothing" }),
+  disturbs: (step) => onNode(step, "access", manifestPath(step)),
   describe: (step) => `change the owner of ${manifestPath(step)} to ${step.owner}`,
   variables: (step) => ({ target: manifestPath(step) }),
   guide: (step) => ({

@@ -1,5 +1,6 @@
 // The step that ends file changes: it removes their records, or marks them as rejected. The archived copies stay.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
 import { type FileRecord, recordDirectory, recordPath } from "../files/record";
@@ -19,7 +20,7 @@ export const settleFiles: NodeStepKind<SettleFilesStep, "settleFileRecords"> = {
   effects: ["settleFileRecords"],
   needs: ["files", "services", "containers"],
   subject: pathList,
-  reach: () => ({ kind: "nothing" }),
+  disturbs: disturbsNothing,
   describe: (step) => `mark the change to ${pathList(step)} as ${step.as}`,
   variables: (step) => ({
     title: settleFiles.describe(step),

@@ -1,5 +1,6 @@
 // Starts a service that is not running.
 
+import { onNode } from "../../core/disturbance";
 import { loadUnits } from "../world/disk";
 import * as services from "../world/services";
 import { guideServiceStep, managerCommands, type ServiceStep } from "./service-step";
@@ -10,7 +11,7 @@ export const startService: NodeStepKind<ServiceStep<"startService">, "startServi
   effects: ["startService"],
   needs: ["services", "manifests"],
   subject: (step) => step.service,
-  reach: (step) => ({ kind: "service-started", service: step.service }),
+  disturbs: (step) => onNode(step, "pods", step.service),
   describe: (step) => `${step.unmasks ? "unmask and " : ""}start ${step.service}`,
   variables: (step) => managerCommands(step, "start"),
   guide: (step) => guideServiceStep(step, "Start"),

@@ -1,6 +1,5 @@
 // The interface that node steps add to the general StepKind, and helpers that several node steps share.
 
-import type { JsonObject } from "../../core/json";
 import type { StepKind } from "../../core/step-kind";
 import type { NodeSection } from "../probe-sections";
 import type { NodeWorld } from "../simulated-node";
@@ -23,16 +22,6 @@ export interface ManifestStep<Kind extends string = string> extends NodeStepBase
   readonly manifestDirectory: string;
 }
 
-/** A step's side effects on its node. They may start or stop an etcd member. */
-export type NodeStepSideEffect =
-  | { readonly kind: "nothing" }
-  /** The kubelet recreates this Pod's containers. */
-  | { readonly kind: "pod-written"; readonly pod: JsonObject }
-  /** The kubelet stops the pod that this file defines. */
-  | { readonly kind: "file-removed"; readonly fileName: string }
-  /** A service starts, and may start or stop other processes. */
-  | { readonly kind: "service-started"; readonly service: string };
-
 /** The definition of one step kind. Its commands are in templates/nodes/steps. */
 export interface NodeStepKind<Step extends NodeStepBase & { readonly kind: string }, Effect extends string>
   extends StepKind<Step, Effect> {
@@ -43,11 +32,6 @@ export interface NodeStepKind<Step extends NodeStepBase & { readonly kind: strin
   readonly needs: readonly NodeSection[];
   /** Returns the step's target, such as a file or a service. The kind, the node and this value together identify a step. */
   subject(step: Step): string;
-  /**
-   * Returns the step's side effects, which are checked for harm to etcd before the step runs. Every kind must state them, so that
-   * a new kind is never assumed to be harmless.
-   */
-  reach(step: Step): NodeStepSideEffect;
   /** Simulates the script's check that the node is still as observed. Returns the difference, if there is one. */
   findChange?(world: NodeWorld, step: Step): string | undefined;
   /** Applies one of the step's atomic changes (`effect`) to the simulated node. `world` is the state of the simulation. */

@@ -1,5 +1,6 @@
 // Waits until the kubelet has updated its Node object since the machine booted. Changes nothing.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { noOutputExpected } from "../../core/step-kind";
 import type { NodeStepBase, NodeStepKind } from "./step-kind";
 
@@ -13,7 +14,7 @@ export const waitForNode: NodeStepKind<WaitForNodeStep, never> = {
   effects: [],
   needs: ["registration"],
   subject: () => "its Node object",
-  reach: () => ({ kind: "nothing" }),
+  disturbs: disturbsNothing,
   describe: (step) => `wait for the kubelet to register with the API server (timeout ${step.timeoutSeconds} s)`,
   variables: (step) => ({ timeoutText: `${step.timeoutSeconds} s` }),
   guide: () => ({

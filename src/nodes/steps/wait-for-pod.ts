@@ -1,5 +1,6 @@
 // Waits until every container of a static pod is running the current manifest. Changes nothing.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import { type ManifestSettings, manifestFileName } from "../declaration";
@@ -26,7 +27,7 @@ export const waitForPod: NodeStepKind<WaitForPodStep, never> = {
   effects: [],
   needs: ["containers"],
   subject: (step) => step.fileName,
-  reach: () => ({ kind: "nothing" }),
+  disturbs: disturbsNothing,
   describe: (step) => `wait for pod ${step.pod} to be running (timeout ${step.timeoutSeconds} s)`,
   variables: (step) => ({
     target: manifestPath(step),

@@ -1,5 +1,6 @@
 // Waits until a service is running. Changes nothing.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { guideServiceStep, managerCommands, type ServiceStep } from "./service-step";
 import type { NodeStepKind } from "./step-kind";
 
@@ -12,7 +13,7 @@ export const waitForService: NodeStepKind<WaitForServiceStep, never> = {
   effects: [],
   needs: ["services"],
   subject: (step) => step.service,
-  reach: () => ({ kind: "nothing" }),
+  disturbs: disturbsNothing,
   describe: (step) => `wait for ${step.service} to be running (timeout ${step.timeoutSeconds} s)`,
   variables: (step) => ({ timeoutText: `${step.timeoutSeconds} s`, ...managerCommands(step, "await") }),
   guide: (step) => guideServiceStep(step, "Wait for"),

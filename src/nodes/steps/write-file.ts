@@ -11,10 +11,10 @@ import { type DiskContent, diskOf, fileAt, putFile, textContent } from "../world
 import {
   archiveOf,
   archiveOldFile,
+  disturbsFile,
   type FileChangeStep,
   fileChangeVariables,
   findFileChange,
-  reachOfFileStep,
   recordFileChange,
 } from "./file-step";
 import type { NodeStepKind } from "./step-kind";
@@ -44,7 +44,7 @@ export const writeFile: NodeStepKind<WriteFileStep, Effect> = {
   effects: ["stageFile", "archiveOldFile", "recordFileChange", "installFile"],
   needs: ["files", "services", "containers"],
   subject: (step) => step.path,
-  reach: reachOfFileStep,
+  disturbs: disturbsFile,
   describe(step) {
     const archived = step.expected.state === "present" ? ` (the old file is archived in ${archiveOf(step)})` : "";
     if (step.isInterim === true)

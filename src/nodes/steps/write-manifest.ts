@@ -2,9 +2,11 @@
 // the old file and renames the new file into place.
 
 import { dirname, join } from "node:path";
+import { onNode } from "../../core/disturbance";
 import type { JsonObject } from "../../core/json";
 import { noOutputExpected } from "../../core/step-kind";
 import { stagedFilePrefix } from "../declaration";
+import { isEtcdPod } from "../etcd/pod";
 import { renderManifest } from "../manifest-text";
 import { archiveManifest, putManifest } from "../world/manifest-files";
 import { nodeOf, nodeTimeMs, withNode, without } from "../world/node-world";
@@ -37,7 +39,11 @@ export const writeManifest: NodeStepKind<WriteManifestStep, "stageManifest" | "a
   effects: ["stageManifest", "archiveManifest", "installManifest"],
   needs: ["manifests", "containers"],
   subject: (step) => step.fileName,
-  reach: (step) => ({ kind: "pod-written", pod: step.manifest }),
+  disturbs: (step) => [
+    ...onNode(step, "settings", manifestPath(step)),
+    ...onNode(step, "process", step.pod),
+    ...onNode(step, "data", isEtcdPod(step.manifest) ? "etcd" : undefined),
+  ],
   describe: (step) =>
     step.isMissing === true
       ? `write ${manifestPath(step)}`

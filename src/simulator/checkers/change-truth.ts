@@ -38,6 +38,7 @@ const hasNewerData: IsGiven = (world, node, subject) => {
 export const changeTruths: Readonly<Record<ChangeReason, IsGiven>> = {
   "version-newer-than-declared": hasNewerVersion,
   "setting-not-revertible": hasUndeclaredFlag,
+  "etcd-data-moved": ({ idleData }, node) => idleData?.[node] !== undefined,
   "file-changed-by-upgrade": (world, node, { controlPlane }) =>
     Object.entries(controlPlane.nodes[node]?.files ?? {}).some(
       ([path, file]) =>

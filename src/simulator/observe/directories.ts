@@ -37,13 +37,17 @@ export function withDirectories(
   const probed = useDirectory(world, name, declared);
   const member = memberOn(probed, name);
   const idle = world.idleData?.[name];
-  if (idle === undefined || member === undefined || probed.etcd === undefined) return { ...observed, ...settings };
+  const named = configured?.dataDirectory === declared ? undefined : configured?.dataDirectory;
+  const isEmpty = named !== undefined && probed.idleData?.[name]?.[named]?.data.kind !== "present";
+  const empty = isEmpty && { emptyPaths: [named] };
+  if (idle === undefined || member === undefined || probed.etcd === undefined)
+    return { ...observed, ...settings, data: { ...observed.data, ...empty } };
   const directory = directoryOf(member);
   const own = probed === world ? member : { ...member, ...endProcess(undefined) };
   const lockedPath = hasProcess(member) ? observed.data.directory : undefined;
   const others = Object.entries(probed.idleData?.[name] ?? {}).flatMap(([path, { data, writtenAtSeconds }]) => {
     const clusterId = data.kind === "present" ? probed.etcd?.groups[data.group]?.clusterId : undefined;
-    const isFound = clusterId !== undefined && path !== lockedPath && isNear(path, directory);
+    const isFound = clusterId !== undefined && path !== lockedPath && (path === named || isNear(path, directory));
     return isFound ? [{ path: `${path}/member`, writtenAtSeconds, clusterId }] : [];
   });
   const isAtRest = !hasProcess(own) && own.data.kind === "present";
@@ -54,6 +58,7 @@ export function withDirectories(
     data: {
       ...observeData(probed.etcd, own),
       ...knownFields({ writtenAtSeconds }),
+      ...empty,
       ...(others.length > 0 && { others }),
     },
     service: { ...observed.service, hasProcess: hasProcess(own) },

@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { converge } from "../../../src/control-plane/converge/round";
-import { applyScopeRules } from "../../../src/control-plane/plan/holds/apply";
+import { applyApprovalRules } from "../../../src/control-plane/plan/holds/apply";
 import { plannedSteps } from "../../../src/control-plane/plan/report/planned-steps";
 import { AgreedPlan } from "../../../src/control-plane/plan/scope/agreed-plan";
 import { stepKey } from "../../../src/core/planned-step";
@@ -25,7 +25,7 @@ describe("an approved replacement of a kubeadm node", () => {
         converge({
           ...options,
           planner: async (...given) =>
-            applyScopeRules(await options.planner(...given), {
+            applyApprovalRules(await options.planner(...given), {
               controlPlane: given[0],
               observations: given[1],
               agreed,

@@ -105,7 +105,7 @@ describe("repairing files", function () {
     expect(steps[1]).to.equal("cp-0 writeFile config.yaml");
   });
 
-  it("does not write that file if etcd is not declared [guard: hold-unsafe-file-steps]", async () => {
+  it("does not write that file if etcd is not declared [guard: boot-etcd-without-data]", async () => {
     const cluster = new FileCluster(1).suffer([removed(config), ...rebooted("cp-0"), wiped]);
     cluster.controlPlane = { ...cluster.controlPlane, etcd: undefined };
     const { steps, reasons } = await cluster.up();
@@ -145,7 +145,7 @@ describe("rolling out a declared file", function () {
     expect((await cluster.up()).steps).to.deep.equal(rollout("cp-1"));
   });
 
-  it("does not load a written file if a peer has failed since [guard: hold-restarts-before-files]", async () => {
+  it("does not load a written file if a peer has failed since [guard: restart-before-files] [guard: node-gate]", async () => {
     const cluster = new FileCluster(3).edit(config, "110", "120");
     let hasWritten = false;
     await cluster.up({ onEvent: ({ kind }) => (hasWritten ||= kind === "step-ended"), isCancelled: () => hasWritten });

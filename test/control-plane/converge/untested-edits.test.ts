@@ -1,5 +1,6 @@
 // An edit of a kubelet or runtime file stays on one node until its owner has tested it.
 
+import { createHash } from "node:crypto";
 import { expect } from "chai";
 import { planOnce } from "../../../src/control-plane/plan/planner";
 import { textForProgram } from "../../../src/core/program-advice";
@@ -49,7 +50,10 @@ describe("an edit that no check of up can test", function () {
     const { cause, nextStep: noted } = notes.find(({ kind }) => kind === "file-change-untested");
     expectWording([cause, noted, message, nextStep, textForProgram(nextStep)]);
     expect(nodesWith(cluster)).to.deep.equal(["cp-0"]);
-    cluster.onlyNodes = [...nextStep.matchAll(/--node ([\w-]+)/g)].map(([, node]) => node);
+    cluster.onlyNodes = ["cp-1", "cp-2"];
+    expect(cluster.preview().accepted.map(({ kind, where, by }) => [kind, where, by])).to.deep.equal(
+      cluster.onlyNodes.map((node) => ["untested-edit", node, "--node"]),
+    );
     await cluster.repair();
     expect(nodesWith(cluster)).to.deep.equal(names);
     expect(JSON.stringify(cluster.recorded.lastApplied)).not.to.contain("isAhead");
@@ -108,14 +112,22 @@ describe("an edit that no check of up can test", function () {
     expect(nodesWith(cluster)).to.deep.equal(["cp-1"]);
   });
 
-  it("goes on with the consent in its next action, which does not cover the next edit", async () => {
-    const cluster = withMirror(await applied());
-    const [{ value }] = (await expectStop(cluster)).nextActions[0].edits;
-    cluster.controlPlane = { ...cluster.controlPlane, allowRollback: value };
-    await cluster.repair();
-    await expectStop(cluster.edit(runtime, "typo", "other"));
-    expect(nodesWith(cluster)).to.deep.equal(["cp-1", "cp-2"]);
-  });
+  const consents = {
+    accept: ({ nextActions: [{ ids }] }) => ids,
+    allowRollback: (_blocker, cluster: FileCluster) => {
+      const digest = createHash("sha256").update(cluster.texts(runtime)[1]).digest("hex");
+      return [{ file: runtime, from: `sha256:${digest.slice(0, 16)}` }];
+    },
+  };
+  for (const [key, consentTo] of Object.entries(consents))
+    it(`goes on with ${key}, which does not cover the next edit`, async () => {
+      const cluster = withMirror(await applied());
+      const value = consentTo(await expectStop(cluster), cluster);
+      cluster.controlPlane = { ...cluster.controlPlane, [key]: value };
+      await cluster.repair();
+      await expectStop(cluster.edit(runtime, "typo", "other"));
+      expect(nodesWith(cluster)).to.deep.equal(["cp-1", "cp-2"]);
+    });
 
   it("stops although each node has its own value, also on two nodes", async () => {
     const cluster = withMirror(await applied(2), (node) => `typo-${node}`);

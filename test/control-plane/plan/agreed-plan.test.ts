@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
-import { applyScopeRules } from "../../../src/control-plane/plan/holds/apply";
+import { applyApprovalRules } from "../../../src/control-plane/plan/holds/apply";
 import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { plannedSteps } from "../../../src/control-plane/plan/report/planned-steps";
 import { AgreedPlan, type Agreement } from "../../../src/control-plane/plan/scope/agreed-plan";
@@ -28,7 +28,7 @@ function runWith(agreement: Agreement | undefined) {
   const newSteps: string[] = [];
   const agreed = new AgreedPlan(agreement, (steps) => newSteps.push(...steps));
   const scope = { controlPlane: declared, observations: [], agreed };
-  return { check: (plan: Plan) => ({ plan: applyScopeRules(plan, scope), newSteps }) };
+  return { check: (plan: Plan) => ({ plan: applyApprovalRules(plan, scope), newSteps }) };
 }
 
 describe("a plan that was shown", () => {

@@ -3,12 +3,12 @@
 import { execSync } from "node:child_process";
 import { expect } from "chai";
 import { withGiveUpRefusal } from "../../../src/control-plane/converge/given-up";
-import { holdUnproven } from "../../../src/control-plane/plan/gate/unproven";
 import { holdDefeated } from "../../../src/control-plane/plan/holds/cause-rules";
 import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { findingsOf } from "../../../src/control-plane/text/findings";
 import { container, controlPlane, nowSeconds, observed } from "../../builders";
 import { down, exitedContainer, find, servers, steady, withContainers } from "../../causes/builders";
+import { holdHazards } from "./hazards";
 
 describe("an old API server that the kubelet has left running", () => {
   const declared = controlPlane(["cp-0"], servers);
@@ -26,7 +26,7 @@ describe("an old API server that the kubelet has left running", () => {
 
   it("is kept if the new manifest fails on another node", () => {
     const plan = { ...planFor(inUse), problems: [{ where: "cp-1", about: "kube-apiserver" }] };
-    expect(holdUnproven(plan, { controlPlane: declared, observations: [] }).steps).to.deep.equal(plan.steps);
+    expect(holdHazards(plan, { controlPlane: declared, observations: [] }).steps).to.deep.equal(plan.steps);
   });
 });
 

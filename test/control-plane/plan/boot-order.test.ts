@@ -35,7 +35,7 @@ describe("a stopped kubelet on a node with wiped etcd data", () => {
       expect(advance(holder.read(), 300).incidents).to.deep.equal([]);
     });
 
-    it(`is not restarted for a new certificate when no etcd is declared (${count} nodes) [guard: hold-unsafe-renewals]`, async () => {
+    it(`is not restarted for a new certificate when no etcd is declared (${count} nodes) [guard: boot-etcd-without-data]`, async () => {
       const holder = memoryWorld(worldOf(count, [expired, ...wiped]));
       const { result } = await runUp(subjectOf(kubeadmDeclaration(count)), holder);
       expect(result?.plan.blockers.map(({ reason }) => reason)).to.include("etcd-data-empty");

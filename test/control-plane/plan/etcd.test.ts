@@ -142,7 +142,7 @@ describe("planControlPlane with a declared etcd", () => {
         /cp-1.*etcd-old\.yaml|etcd-old\.yaml.*cp-1/,
       ],
     ] as const)
-      it(`${what} on a peer, which would stop etcd there, and names the certificate [guard: hold-member-stops]`, () => {
+      it(`${what} on a peer, which would stop etcd there, and names the certificate [guard: stop-needed-member]`, () => {
         const { steps, blockers } = planPeer(made as ControlPlaneDeclaration, "static-pod", fields);
         expect(steps).to.deep.equal([]);
         expect(blockers.map(({ reason, where }) => `${reason} ${where}`)).to.deep.equal(["etcd-certificates cp-0"]);

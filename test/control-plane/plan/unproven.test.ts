@@ -2,8 +2,8 @@
 
 import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { applyScopeRules } from "../../../src/control-plane/plan/holds/apply";
-import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
+import { planOnce } from "../../../src/control-plane/plan/planner";
+import { noHistory } from "../../../src/control-plane/plan/propose/etcd";
 import { mapValues } from "../../../src/core/json";
 import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
 import { kubeadmDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
@@ -38,7 +38,8 @@ function outcome(faults: readonly Fault[], misspeltOn: readonly string[] = []) {
   const declared = controlPlaneSchema.parse({ ...right, nodes });
   const world = advance(faults.reduce(injectFault, kubeadmWorld()), 600);
   const observations = all.map((node) => observeNode(world, node, declared));
-  const { steps, blockers } = applyScopeRules(planControlPlane(declared, observations), {
+  const { steps, blockers } = planOnce({
+    history: noHistory,
     controlPlane: declared,
     observations,
   });
@@ -53,7 +54,7 @@ describe("a declared manifest", () => {
     expect(outcome([], all)).to.deep.equal({ changed: all, held: [] });
   });
 
-  it("does not replace a running pod while it fails on one node and runs on none [guard: hold-unproven]", () => {
+  it("does not replace a running pod while it fails on one node and runs on none [guard: spread-unproven-manifest]", () => {
     expect(outcome([misspeltScheduler("cp-0")], all)).to.deep.equal({ changed: [], held: ["cp-1", "cp-2"] });
   });
 

@@ -2,17 +2,16 @@
 // observed etcd data still exists, or if the etcd manifest is still outside the manifest directory. Without this check, the member that
 // `kubeadm init` created could start without data and bootstrap a new cluster that reports itself healthy.
 
-import { unreachable } from "../../../core/errors";
 import { knownFields } from "../../../core/known-fields";
 import type { EtcdObservation } from "../../../etcd/observation";
 import { type EtcdRunner, etcdRunnerKinds, podNameOf } from "../../../etcd/runners";
 import type { EtcdDataCondition } from "../../../etcd/step-condition";
 import { manifestFileName } from "../../../nodes/declaration";
-import { isEtcdPod } from "../../../nodes/etcd/pod";
 import type { ObservedNode } from "../../../nodes/observation";
 import { canBootEtcdMember } from "../../../nodes/plan/steps";
-import { type NodeStep, nodeStepKind } from "../../../nodes/steps";
+import type { NodeStep } from "../../../nodes/steps";
 import type { ConditionalNodeStep } from "../../step";
+import { disturbancesOf } from "../../step";
 
 /** Adds the precondition if the step could boot a member. `runner` is undefined if etcd is not declared. */
 export function withBootCondition(
@@ -31,20 +30,11 @@ export function withBootCondition(
 
 /** Checks whether the step starts a service or writes a manifest that could start an etcd member. */
 export function mayBootMember(step: NodeStep, runner: EtcdRunner | undefined): boolean {
-  const reach = nodeStepKind(step).reach(step);
-  switch (reach.kind) {
-    case "nothing":
-    case "file-removed":
-      return false;
-    case "pod-written":
-      return isEtcdPod(reach.pod);
-    case "service-started": {
-      const isOwn = runner !== undefined && etcdRunnerKinds[runner.kind].isStartedBy(reach.service);
-      return isOwn || canBootEtcdMember(reach.service);
-    }
-    default:
-      return unreachable(reach);
-  }
+  const startsMember = (service: string): boolean =>
+    canBootEtcdMember(service) || (runner !== undefined && etcdRunnerKinds[runner.kind].isStartedBy(service));
+  return disturbancesOf(step).some(
+    ({ kind, subject }) => kind === "data" || (kind === "pods" && startsMember(subject)),
+  );
 }
 
 function plainData({ etcdData }: ObservedNode): EtcdDataCondition | undefined {

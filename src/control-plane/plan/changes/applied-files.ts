@@ -25,11 +25,16 @@ export function liveDigest(node: ObservedNode, path: string): string {
 }
 
 /** Returns the `from` of an `allowRollback` entry. It is printed and committed, and a digest would confirm a guessed password. */
-export function consentValue(node: ObservedNode, path: string, file: FileDeclaration): string {
+function consentValue(node: ObservedNode, path: string, file: FileDeclaration): string {
   const { text, sha256, changedAtSeconds } = observedFile(node, path) ?? {};
   const texts = [text, "content" in file ? file.content : undefined];
   const isSecret = text === undefined || texts.some((own = "") => mayHoldCredential(path, own));
   return isSecret && sha256 !== undefined ? consentByTime(changedAtSeconds) : liveDigest(node, path);
+}
+
+/** Returns the facts that identify the live file in a risk. */
+export function fileFacts(node: ObservedNode, path: string, file: FileDeclaration) {
+  return { path, from: consentValue(node, path, file), changedAt: observedFile(node, path)?.changedAtSeconds };
 }
 
 /** Returns the path of the entry that a drift violates. */

@@ -10,6 +10,7 @@
 // An unknown version of a running service counts as another patch. So does a change that follows the cluster's members.
 // A file that is still as last applied is always written: the difference is the owner's edit.
 
+import { advice, commandFor, quorate } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
 import { minorsAhead, parseVersion } from "../../../core/version";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
@@ -17,13 +18,12 @@ import type { FileDeclaration } from "../../../nodes/files/declaration";
 import { describeFileDrift, type FileDrift } from "../../../nodes/files/drift";
 import { parseFile } from "../../../nodes/files/formats";
 import { isUnitFile, observedFile, readerStart, readersOf, withoutUnitSuffix } from "../../../nodes/files/readers";
-import { allowsFileRollback, rollbackCommand } from "../../../nodes/live-change";
 import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
 import { diffFiles, isAlteredProgram } from "../../../nodes/plan/file-drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
-import { allKeyStates, consentOf, keyStatesOf } from "../keys/states";
+import { allKeyStates, keyStatesOf, mayOverwrite } from "../keys/states";
 import { IgnoredParts } from "../scope/ignored-parts";
-import { appliedVersions, consentValue, entryPath, liveDigest } from "./applied-files";
+import { appliedVersions, entryPath, fileFacts, liveDigest } from "./applied-files";
 import { isNewer, liveVersions, unknownVersion, unknownVersions } from "./file-versions";
 import type { Comparison } from "./live-changes";
 import { followsMembers } from "./member-references";
@@ -125,8 +125,6 @@ function refuseReversal(
   damagedReaders: readonly string[],
 ): HeldFile | undefined {
   const { path } = drift;
-  const { allowRollback = [] } = comparison.controlPlane;
-  const consent = { file: path, from: consentValue(node, path, file) };
   const upgrades = file.kind === "shared" ? [] : findUpgrades(node, entryPath(drift), file, comparison);
   const versions = [
     ...upgrades.map(({ reader, from, to }) => `${reader} went from ${from} to ${to}`),
@@ -140,27 +138,29 @@ function refuseReversal(
   const isDamaged = describeDamage(node, path) !== undefined;
   const isFailing = hasFailingReader(node, file);
   const isRepair = upgrades.every(isPatch) ? isDamaged || isFailing : isDamaged && isFailing;
-  if (isRepair || allowsFileRollback(allowRollback, path, consent.from)) return undefined;
+  if (isRepair) return undefined;
   const why =
     versions.length > 0
       ? `${versions.join(", and ")}; refusing to revert it because the declared file may not suit that version`
       : "it names the cluster's current nodes; refusing to revert it because the declared file names others";
-  const revert = `to apply the declaration anyway, run \`${rollbackCommand(allowRollback, consent)}\``;
-  const edit = {
-    kind: "edit-declaration",
-    edits: [{ path: ["allowRollback"], value: [...allowRollback, consent] }],
-  } as const;
+  const update = { kind: "update-declaration" } as const;
   const canUpdate = !isDamaged && !isFailing;
-  const blocker: ChangeBlocker = {
+  const refusal: ChangeBlocker = {
     reason: "file-changed-by-upgrade",
     where: node.node,
     message: `node ${node.node}: ${describeFileDrift(drift)}, and ${why}`,
     nextStep: canUpdate
-      ? `to keep it, run \`quorate capture --update\`; ${revert}`
-      : `${revert}; or correct the file on the node, and run \`quorate capture --update\``,
-    nextActions: canUpdate ? [{ kind: "update-declaration" }, edit] : [edit],
+      ? advice`to keep it, run ${commandFor(update)}`
+      : advice`correct the file on the node, and run ${quorate("capture", "--update")}`,
   };
-  return { node: node.node, path, blocker };
+  const summary = `revert ${path}, although the declared file may no longer suit the node`;
+  const blocker = comparison.consents.ask(refusal, {
+    kind: "revert-file",
+    where: node.node,
+    facts: fileFacts(node, path, file),
+    summary,
+  });
+  return blocker && { node: node.node, path, blocker };
 }
 
 /** Returns the held files and the rotated keys. A replaced CA or service account key is not among them: it is a fault until accepted. */
@@ -169,10 +169,7 @@ export function findOutdatedFiles(comparison: Comparison, held = refuseFileRever
   const rotated = Object.keys(controlPlane.nodes)
     .flatMap((node) => keyStatesOf(controlPlane, node, observations))
     .filter(({ entry }) => (entry.contains ?? "encryption") === "encryption")
-    .filter(
-      (key) =>
-        key.state === "changed" && !allowsFileRollback(controlPlane.allowRollback, key.path, consentOf(key.live)),
-    )
+    .filter((key) => key.state === "changed" && !mayOverwrite(key, { controlPlane, observations }))
     .filter(({ node, path }) => !new IgnoredParts(controlPlane).hasFile(node, path));
   return [...held, ...rotated].map(({ node, path }) => ({ node, pod: "", setting: path }));
 }

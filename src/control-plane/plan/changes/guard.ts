@@ -2,6 +2,7 @@
 // declared manifest must not be written, the pod keeps its live manifest and everything else is still repaired. Version changes are
 // put in a safe order.
 
+import type { Consents } from "../../../core/consent";
 import type { JsonObject } from "../../../core/json";
 import type { EtcdPlanInput } from "../../../etcd/planning";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
@@ -12,14 +13,21 @@ import { manifestOf } from "../../../nodes/plan/drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import type { Drift, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
+import { consentsOf } from "../consents";
 import { applyChangeRules } from "../holds/apply";
 import { adoptLiveChanges, mapPods } from "./adopt";
 import { refuseApiReferences } from "./api-references";
-import { awaitCrashedPods } from "./crashed-pods";
 import { findOutdatedFiles, type HeldFile, noteUnusedFileConsents, refuseFileReversals } from "./file-changes";
+import { awaitKeptPods } from "./kept-pods";
 import { type Comparison, findReversals } from "./live-changes";
 import { listPodContainers, type PodContainer } from "./live-pod";
-import { type HeldManifest, noteUnusedConsents, refuseOldBinaries, refuseReversals } from "./refusals";
+import {
+  type HeldManifest,
+  noteUnusedConsents,
+  refuseDataSwitches,
+  refuseOldBinaries,
+  refuseReversals,
+} from "./refusals";
 import { findVersionChanges, refuseVersionChanges } from "./version-changes";
 
 /** The limits that the plans for etcd and the files must respect. */
@@ -30,11 +38,16 @@ export function guardChanges(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   applied: LastApplied | undefined,
+  consents: Consents,
   makePlan: (controlPlane: ControlPlaneDeclaration, limits: ChangeLimits) => Plan,
 ): Plan {
-  const comparison = compare(controlPlane, observations, applied);
+  const comparison = compare(controlPlane, observations, applied, consents);
   const reversals = findReversals(comparison);
-  const podRefusals = [...refuseReversals(reversals, comparison), ...refuseApiReferences(comparison)];
+  const podRefusals = [
+    ...refuseReversals(reversals, comparison),
+    ...refuseApiReferences(comparison),
+    ...refuseDataSwitches(comparison),
+  ];
   const kept = podRefusals.map(({ place }) => place);
   const wanted = findVersionChanges(comparison).filter(({ place }) => !kept.some((other) => isSamePod(place, other)));
   const versionRefusals = refuseVersionChanges(wanted, kept, comparison);
@@ -52,7 +65,7 @@ export function guardChanges(
     ...(upgrades.length === 0 ? {} : { upgrade: { members } }),
   });
   const unwritable = refusals.map(({ place }) => place).filter((place) => livePod(place) === undefined);
-  const plan = applyChangeRules(awaitCrashedPods(withRefusals(made, refusals), refusals, controlPlane), {
+  const plan = applyChangeRules(awaitKeptPods(withRefusals(made, refusals), refusals, controlPlane), {
     comparison,
     unwritable,
     changes,
@@ -74,8 +87,9 @@ export function compare(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   applied: LastApplied | undefined,
+  consents: Consents = consentsOf(controlPlane),
 ): Comparison {
-  return { controlPlane, observations, applied, places: listPodContainers({ controlPlane, observations }) };
+  return { controlPlane, observations, applied, consents, places: listPodContainers({ controlPlane, observations }) };
 }
 
 function allowedDeclaration(refusals: readonly HeldManifest[], comparison: Comparison): ControlPlaneDeclaration {

@@ -1,9 +1,12 @@
 // Compares the declared, last applied and live settings, and finds live settings that are unsafe to revert.
 
-import { compareVersions, newestOf, parseVersion } from "../../../core/version";
+import type { Consents } from "../../../core/consent";
+import type { Risk } from "../../../core/consent/risk";
+import { compareVersions, newestOf } from "../../../core/version";
 import { manifestFileName } from "../../../nodes/declaration";
 import { type VersionedImage, versionedImage, withTag } from "../../../nodes/image";
 import { imageSetting, type LastApplied, type LiveChange, type Rollback } from "../../../nodes/live-change";
+import { manifestOf } from "../../../nodes/plan/drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { isPodStable } from "../../../nodes/plan/pod-stability";
 import { type Cluster, type FlagRule, flagRulesFor, flagValues, losesValues } from "./flag-rules";
@@ -14,6 +17,7 @@ export interface Comparison extends Cluster {
   /** Every declared container on every observed node. In this file, a `place` is one such container on one node. */
   readonly places: readonly PodContainer[];
   readonly applied: LastApplied | undefined;
+  readonly consents: Consents;
 }
 
 /** A live setting that the declared manifest would revert. */
@@ -39,10 +43,10 @@ export function findReversals(comparison: Comparison): readonly Reversal[] {
     });
 }
 
-export function allows(given: Rollback, { consent }: Reversal): boolean {
-  const [left, right] = [parseVersion(given.from), parseVersion(consent.from)];
-  const isSameVersion = left !== undefined && right !== undefined && compareVersions(left, right) === 0;
-  return given.pod === consent.pod && (given.from === consent.from || isSameVersion);
+export function riskOf({ place, change, consent: { from } }: Reversal): Risk {
+  const { node, pod, declared } = change;
+  const facts = { pod, from, to: declared.join(), changedAt: manifestOf(place.node, pod)?.modifiedAtSeconds };
+  return { kind: "revert-setting", where: node, facts, summary: `revert ${pod} from ${from}, although ${change.risk}` };
 }
 
 /** An image version and the node on which it was observed. */

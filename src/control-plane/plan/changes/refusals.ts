@@ -1,15 +1,18 @@
-// Refuses every downgrade of etcd. Also refuses to revert a live image or flag (a reversal), unless `allowRollback` permits it.
+// Refuses every downgrade of etcd. Also refuses to revert a live image or flag (a reversal), or to switch etcd's directory,
+// without consent.
 
+import { advice, commandFor, doing } from "../../../core/advice";
+import { Consents } from "../../../core/consent";
 import { type Finding, note } from "../../../core/finding";
 import { knownFields } from "../../../core/known-fields";
-import type { NextAction } from "../../../core/next-action";
 import { minorsAhead, minorText, newestOf, parseVersion, type Version } from "../../../core/version";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { versionedImage } from "../../../nodes/image";
 import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
+import { findDataSwitch } from "../gate/data-switch";
 import { describeDowngrade, etcdDataVersion } from "./etcd-downgrade";
-import { allows, type Comparison, type Reversal, relatedImages, subjectOf } from "./live-changes";
+import { type Comparison, type Reversal, relatedImages, riskOf, subjectOf } from "./live-changes";
 import type { PodContainer } from "./live-pod";
 
 /** Why the declared manifest of a pod is not written. */
@@ -23,21 +26,38 @@ export interface HeldManifest {
 const update = "run `quorate capture --update`";
 
 export function refuseReversals(reversals: readonly Reversal[], comparison: Comparison): readonly HeldManifest[] {
-  const given = comparison.controlPlane.allowRollback ?? [];
   const downgrades = comparison.places.flatMap((place) => refuseDowngrade(place, reversals, comparison) ?? []);
   const isDowngrade = ({ place, change }: Reversal): boolean =>
     change.setting === imageSetting && downgrades.some((downgrade) => downgrade.place === place);
-  const refused = reversals.filter(
-    (reversal) => !isDowngrade(reversal) && !given.some((consent) => allows(consent, reversal)),
-  );
-  return [...downgrades, ...refused.map((reversal) => refuseReversal(reversal, comparison))];
+  const refused = reversals
+    .filter((reversal) => !isDowngrade(reversal))
+    .flatMap((reversal) => {
+      const held = refuseReversal(reversal);
+      const blocker = comparison.consents.ask(held.blocker, riskOf(reversal));
+      return blocker === undefined ? [] : [{ ...held, blocker }];
+    });
+  return [...downgrades, ...refused];
+}
+
+/** The gate would refuse these manifests too. Knowing that early, the planner starts etcd as the node has it. */
+export function refuseDataSwitches({ controlPlane, places, consents }: Comparison): readonly HeldManifest[] {
+  return places.flatMap((place) => {
+    const found = place.drift && findDataSwitch(controlPlane, place.node, place.declaredPod);
+    // etcd's plan itself refuses a Pod that contradicts the declared member.
+    const blocker = found && !found.isOfDeclaration && consents.ask(found.refusal, found.risk);
+    return blocker ? [{ place, blocker }] : [];
+  });
 }
 
 /** Reports unused `allowRollback` entries. A leftover entry is a risk: if a node gets that value again, `up` reverts the value. */
 export function noteUnusedConsents(reversals: readonly Reversal[], { controlPlane }: Comparison): readonly Finding[] {
   const [node = ""] = Object.keys(controlPlane.nodes).sort();
   return (controlPlane.allowRollback ?? [])
-    .filter((given) => given.pod !== undefined && !reversals.some((reversal) => allows(given, reversal)))
+    .filter(
+      (given) =>
+        given.pod !== undefined &&
+        !reversals.some((reversal) => new Consents({ allowRollback: [given] }).accepts(riskOf(reversal))),
+    )
     .map(({ pod, from }) =>
       note(
         "rollback-consent-unused",
@@ -48,17 +68,17 @@ export function noteUnusedConsents(reversals: readonly Reversal[], { controlPlan
     );
 }
 
-function refuseReversal(reversal: Reversal, { controlPlane }: Comparison): HeldManifest {
-  const { place, change, isDeclared, consent } = reversal;
-  const { node, pod, setting, risk } = change;
+function refuseReversal(reversal: Reversal): HeldManifest {
+  const { place, change, isDeclared } = reversal;
+  const { node, setting, risk } = change;
   const isImage = setting === imageSetting;
   const declaredFlag = change.declared.length === 0 ? "does not set it" : "has a different value";
   const declared = isImage ? `has ${versionedImage(change.declared[0])?.tag}` : declaredFlag;
   const origin = isDeclared ? " (last applied)" : "";
-  const entry = `{ pod: ${JSON.stringify(pod)}, from: ${JSON.stringify(consent.from)} }`;
   const canUpdate = change.live.length > 0;
-  const keep: NextAction = canUpdate ? { kind: "update-declaration" } : { kind: "investigate" };
-  const edits = [{ path: ["allowRollback"], value: [...(controlPlane.allowRollback ?? []), consent] }];
+  const keep = canUpdate
+    ? advice`run ${commandFor({ kind: "update-declaration" })}`
+    : doing({ kind: "investigate" }, `declare ${setting} again`);
   const liveReason = isImage ? "version-newer-than-declared" : "setting-not-revertible";
   return {
     place,
@@ -66,8 +86,7 @@ function refuseReversal(reversal: Reversal, { controlPlane }: Comparison): HeldM
       reason: isDeclared ? "rollback-needs-consent" : liveReason,
       where: node,
       message: `node ${node}: ${describeLive(reversal)}${origin}, but the declaration ${declared}; refusing to revert it because ${risk}`,
-      nextStep: `to keep it, ${canUpdate ? update : `declare ${setting} again`}; to revert it, add ${entry} to allowRollback`,
-      nextActions: [keep, { kind: "edit-declaration", edits }],
+      nextStep: advice`to keep it, ${keep}`,
     },
     ...(canUpdate ? { change } : {}),
   };

@@ -76,6 +76,14 @@ export function isWorking(at: FileNode, component: string): boolean {
   return statusOf(at, component).state === "working";
 }
 
+/** Checks whether other nodes declare the pod, and it is known to work on none of them. */
+export function hasLostPeers(at: FileNode, pod: string, nodes: readonly FileNode[]): boolean {
+  const peers = Object.entries(at.controlPlane.nodes)
+    .filter(([name, { staticPods }]) => name !== at.node.node && Object.hasOwn(staticPods, pod))
+    .map(([name]) => nodes.find(({ node }) => node.node === name));
+  return peers.length > 0 && !peers.some((peer) => peer !== undefined && isWorking(peer, pod));
+}
+
 export function statusOf(at: FileNode, component: string): ComponentStatus {
   if (apiChecks.includes(component)) return checkStatus(at.node, component);
   if (component === memberOf(at)) return memberStatus(at, component);

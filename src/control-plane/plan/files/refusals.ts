@@ -1,14 +1,16 @@
 // The reasons not to change a file.
 
-import { quoteWord } from "../../../core/quote";
-import { findMovedData } from "../../../etcd/plan/assess/emptied";
+import { advice, commandFor, doing, quorate } from "../../../core/advice";
+import type { Consents } from "../../../core/consent";
+import type { Risk } from "../../../core/consent/risk";
+import { findMovedData } from "../../../etcd/plan/assess/moved-data";
 import { describeFileDrift, type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { observedFile, observedService, observedUnit, readerStart, readersOf } from "../../../nodes/files/readers";
 import { valueIn } from "../../../nodes/observation";
 import { isAlteredProgram, unreadFiles } from "../../../nodes/plan/file-drift";
 import type { Blocker } from "../../control-plane-plan";
 import { declaredAt, type FileChange, isEncryptionFile } from "./changes";
-import { type FileNode, isPod, isWorking, memberOf, runsPods, statusOf } from "./components";
+import { type FileNode, hasLostPeers, isPod, isWorking, memberOf, runsPods, statusOf } from "./components";
 import { isStillDeclared } from "./manifests";
 
 export function unreadBlockers({ node, declared }: Pick<FileNode, "node" | "declared">): readonly Blocker[] {
@@ -68,20 +70,34 @@ function isProgram(path: string): boolean {
 
 /** Refuses a file that was taken back on any node, until that node's declared files change. Contents may differ between nodes. */
 // guard: write-rejected-file
-export function refuseRejected({ path }: FileChange, nodes: readonly FileNode[]): Blocker | undefined {
+export function refuseRejected(
+  at: FileNode,
+  { path, atRisk }: FileChange,
+  nodes: readonly FileNode[],
+  consents: Consents,
+): Blocker | undefined {
+  const lastApiServer =
+    atRisk.includes("kube-apiserver") && hasLostPeers(at, "kube-apiserver", nodes) ? at.node.node : undefined;
   for (const { node, declared, drifts } of nodes) {
     const record = valueIn(node.files)?.records?.find((candidate) => candidate.path === path);
     if (record === undefined || record.state === "pending" || !isStillDeclared(record, declared)) continue;
     if (record.state === "rejected" && !drifts.some((drift) => isFileDrift(drift) && drift.path === path)) continue;
     const pods = Object.entries(record.manifests ?? {}).flatMap(([pod, { old }]) => (old ? [pod] : []));
     const along = pods.length === 0 ? "" : ` and the manifest of ${pods.join(" and ")}`;
-    return {
+    const refusal: Blocker = {
       reason: "file-rejected",
       where: node.node,
       message: `the change to ${path}${along} was taken back on ${node.node}, and is not made on any other node: ${record.cause}`,
-      nextStep: `correct the declared file${record.manifests ? " or manifest" : ""}, or run \`quorate capture --update\` to keep the live one; to try it again, run \`quorate up --node ${quoteWord(node.node)}\``,
-      nextActions: [{ kind: "update-declaration" }],
+      nextStep: advice`correct the declared file${record.manifests ? " or manifest" : ""}, or run ${commandFor({ kind: "update-declaration" })} to keep the live one`,
     };
+    const under = lastApiServer === undefined ? "" : `, under the last working API server on ${lastApiServer}`;
+    const blocker = consents.ask(refusal, {
+      kind: "rejected-file",
+      where: node.node,
+      facts: { path, triedAt: record.writtenAtSeconds, lastApiServer },
+      summary: `try the rejected ${path} again${under}`,
+    });
+    if (blocker !== undefined) return blocker;
   }
   return undefined;
 }
@@ -162,7 +178,12 @@ export type Restart = Pick<FileChange, "path" | "restart" | "atRisk">;
 
 /** Refuses to restart a working reader while another node could not take over, or may already have failed with the same file. */
 // guard: restart-reader-without-peers
-export function refuseWithoutPeers(at: FileNode, change: Restart, nodes: readonly FileNode[]): Blocker | undefined {
+export function refuseWithoutPeers(
+  at: FileNode,
+  change: Restart,
+  nodes: readonly FileNode[],
+  consents: Consents,
+): Blocker | undefined {
   const { path, atRisk } = change;
   // A pod that is recreated only as a test needs no peer.
   const restart = change.restart.filter((name) => !isPod(at, name) || declaredAt(at, path)?.pods?.includes(name));
@@ -170,25 +191,33 @@ export function refuseWithoutPeers(at: FileNode, change: Restart, nodes: readonl
   const where = at.node.node;
   const member = memberOf(at);
   const vital = atRisk.filter((name) => restart.includes(name) || name === member || name === "kube-apiserver");
-  for (const name of Object.keys(at.controlPlane.nodes).filter((other) => other !== where)) {
-    const peer = nodes.find(({ node }) => node.node === name);
-    const problem =
-      peer === undefined || unreadFiles(peer.node, peer.declared).length > 0
-        ? "it could not be checked"
-        : findProblem(peer, vital, member);
-    if (problem === undefined) continue;
-    const overrule = restart.includes(member ?? "")
-      ? ""
-      : `; to accept the risk, run \`quorate up --node ${quoteWord(where)}\``;
-    return {
-      reason: "file-needs-healthy-peers",
+  const unhealthy = Object.keys(at.controlPlane.nodes)
+    .filter((name) => name !== where)
+    .flatMap((name) => {
+      const peer = nodes.find(({ node }) => node.node === name);
+      const isSeen = peer !== undefined && unreadFiles(peer.node, peer.declared).length === 0;
+      const problem = isSeen ? findProblem(peer, vital, member) : "it could not be checked";
+      return problem === undefined ? [] : [{ name, problem }];
+    });
+  const [first] = unhealthy;
+  if (first === undefined) return undefined;
+  const refusal: Blocker = {
+    reason: "file-needs-healthy-peers",
+    where,
+    message: `node ${where}: not restarting ${restart.join(" and ")} for ${path} until ${first.name} is healthy: ${first.problem}`,
+    nextStep: doing({ kind: "retry" }, advice`repair ${first.name}, then run ${quorate("up")}`),
+  };
+  if (restart.includes(member ?? "")) return refusal;
+  const peer = unhealthy.map(({ name }) => name).join(" and ");
+  const risks = restart.map(
+    (reader): Risk => ({
+      kind: "restart-without-peers",
       where,
-      message: `node ${where}: not restarting ${restart.join(" and ")} for ${path} until ${name} is healthy: ${problem}`,
-      nextStep: `repair ${name}, then run \`quorate up\`${overrule}`,
-      nextActions: [{ kind: "retry" }],
-    };
-  }
-  return undefined;
+      facts: { path, peer, incarnation: `${reader} ${readerStart(at.node, reader)}` },
+      summary: `restart ${reader} for ${path}, although ${peer} could not take over`,
+    }),
+  );
+  return consents.ask(refusal, ...risks);
 }
 
 function findProblem(peer: FileNode, components: readonly string[], member: string | undefined): string | undefined {

@@ -38,10 +38,8 @@ export interface FileLimits {
   readonly consents: Consents;
   /** The files whose live content must not be reverted. */
   readonly heldFiles?: readonly { readonly node: string; readonly path: string }[] | undefined;
-  /** The nodes selected with `--node`. They do not wait for the other nodes. */
+  /** The nodes selected with `--node`. Only they get a turn. */
   readonly onlyNodes?: readonly string[] | undefined;
-  /** True if a file that an earlier run took back may be tried again. */
-  readonly retriesRejected?: boolean;
   /** True if the declared files are the ones that the nodes had before, so that they need no test by the owner. */
   readonly isUndo?: boolean | undefined;
 }
@@ -93,9 +91,8 @@ export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFact
   const ignored = new IgnoredParts(controlPlane);
   const isManaged = (node: string, path: string): boolean =>
     !ignored.hasFile(node, path) && !facts.heldFiles?.some((held) => held.node === node && held.path === path);
-  // With --node, the operator has chosen which nodes get an edit.
-  const isChosen = facts.isUndo === true || (facts.onlyNodes ?? []).length > 0;
-  const trials = isChosen ? noTrials : planTrials(ordered, facts.lastApplied, isManaged);
+  const scope = { isManaged, isSelected: (at: FileNode) => isSelected(at, facts), consents: facts.consents };
+  const trials = facts.isUndo === true ? noTrials : planTrials(ordered, facts.lastApplied, scope);
   const candidates = ordered.map((at) => candidateOf(at, nodes, facts, trials));
   const turn = candidates.find(
     ({ at, risky, unmet }) => isSelected(at, facts) && unmet.length === 0 && (isVerifying(at) || risky.length > 0),
@@ -157,7 +154,9 @@ interface Candidate {
 
 function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts, trials: Trials): Candidate {
   const name = at.node.node;
-  const { heldFiles = [], onlyNodes = [] } = facts;
+  const { heldFiles = [], consents } = facts;
+  // The steps of another node are dropped later, so they need no consent.
+  const isAsked = isSelected(at, facts);
   const { writes = [], steps: renewals = [], drifts: keyDrifts = [] } = facts.certificates[name] ?? {};
   const ignored = new IgnoredParts(at.controlPlane);
   const keyWrites = writes.filter(({ path }) => !ignored.hasFile(name, path));
@@ -184,7 +183,7 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
   const untested: Blocker[] = [];
   const harm = refuseMemberSettings(at, wanted, facts);
   for (const change of isUnknown ? [] : wanted) {
-    const rejection = facts.retriesRejected === true ? undefined : refuseRejected(change, nodes);
+    const rejection = isAsked ? refuseRejected(at, change, nodes, consents) : undefined;
     const refusal =
       rejection ??
       (changesOfMember(at, [change]).length > 0 ? harm : undefined) ??
@@ -202,15 +201,11 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
     else keptPods.push(...change.readers.filter((pod) => keepsManifest(at, pod)));
   }
   const postponed = allowed.filter(
-    (change) =>
-      (onlyNodes.length === 0 && awaitsRestore(at, change, nodes, facts.lastApplied)) ||
-      awaitsApiServers(at, change.restart, nodes),
+    (change) => awaitsRestore(at, change, nodes, facts.lastApplied) || awaitsApiServers(at, change.restart, nodes),
   );
   const risky = allowed.filter((change) => change.atRisk.length > 0 && !postponed.includes(change));
-  const needsPeers = ({ restart }: Restart) => onlyNodes.length === 0 || restart.includes(memberOf(at) ?? "");
-  const unmet = [...risky, ...dueRestarts(at)]
-    .filter(needsPeers)
-    .flatMap((change) => refuseWithoutPeers(at, change, nodes) ?? []);
+  const restarts = isAsked ? [...risky, ...dueRestarts(at)] : [];
+  const unmet = restarts.flatMap((change) => refuseWithoutPeers(at, change, nodes, consents) ?? []);
   const trial = { blockers: untested, notes: trials.notes.filter(({ where }) => where === name) };
   return { at, isUnknown, allowed, risky, postponed, refused, keptPods, blockers, unmet: unmet.slice(0, 1), trial };
 }

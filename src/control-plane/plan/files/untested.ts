@@ -1,25 +1,28 @@
 // Keeps an edit of a kubelet or runtime file on one node until the owner has tested it. The checks of `up` cannot show that ordinary pods
 // work: static pods use the host network, and already have their images.
 
+import type { Consents } from "../../../core/consent";
+import type { Risk } from "../../../core/consent/risk";
 import { type Finding, note } from "../../../core/finding";
-import { quoteWord } from "../../../core/quote";
+import { mayHoldCredential } from "../../../nodes/files/credentials";
+import type { FileDeclaration } from "../../../nodes/files/declaration";
 import { type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { observedFile, observedService, readerStart } from "../../../nodes/files/readers";
-import { allowsFileRollback, type LastApplied, type Rollback, rollbackCommand } from "../../../nodes/live-change";
+import { digestOf, type LastApplied } from "../../../nodes/live-change";
 import { unreadFiles } from "../../../nodes/plan/file-drift";
 import type { Blocker } from "../../control-plane-plan";
-import { consentValue, liveDigest } from "../changes/applied-files";
+import { fileFacts, liveDigest } from "../changes/applied-files";
 import { declaredAt } from "./changes";
 import { type FileNode, runsPods, statusOf } from "./components";
 import { isHarmlessChange } from "./harmless-settings";
 import { isEdited } from "./without-restart";
 
-interface Risk {
+interface Exposure {
   readonly part: string;
   readonly test: string;
 }
 
-const generalRisk: Risk = {
+const generalRisk: Exposure = {
   part: "ordinary pods",
   test: "start a new pod with an image that the node does not have, and check that it reaches a Service",
 };
@@ -41,8 +44,8 @@ const knownRisks = [
 interface Edit {
   readonly at: FileNode;
   readonly path: string;
-  readonly risks: readonly Risk[];
-  readonly consent: Rollback & { readonly file: string };
+  readonly risks: readonly Exposure[];
+  readonly file: Extract<FileDeclaration, { kind: "configuration" }>;
 }
 
 export interface Trials {
@@ -59,11 +62,18 @@ export interface Trials {
 
 export const noTrials: Trials = { held: [], notes: [] };
 
-/** `nodes` are the observed nodes, in the order of the rollout. `isManaged` is false for a file that `up` leaves alone. */
+interface TrialScope {
+  /** False for a file that `up` leaves alone. */
+  isManaged(node: string, path: string): boolean;
+  isSelected(at: FileNode): boolean;
+  readonly consents: Consents;
+}
+
+/** `nodes` are the observed nodes, in the order of the rollout. */
 export function planTrials(
   nodes: readonly FileNode[],
   lastApplied: LastApplied | undefined,
-  isManaged: (node: string, path: string) => boolean,
+  { isManaged, isSelected, consents }: TrialScope,
 ): Trials {
   const edits = nodes
     .flatMap((at) => findEdits(at, lastApplied))
@@ -75,17 +85,21 @@ export function planTrials(
     const tried = own.map((edit) => findTriedNode(edit, nodes, lastApplied));
     // A correction goes to the node that has the first attempt.
     const first = own.find(({ at }) => isAhead(at, path, lastApplied)) ?? (tried.some(Boolean) ? undefined : own[0]);
-    const waiting = own.filter((edit, index) => edit !== first && (first !== undefined || tried[index] !== undefined));
+    const further = own.filter((edit, index) => edit !== first && (first !== undefined || tried[index] !== undefined));
+    const waiting = further.filter((edit) => isSelected(edit.at) && !consents.accepts(riskOf(edit, nodes)));
     const [next] = waiting;
+    const triedOn = first === undefined ? (tried.find(Boolean) ?? "") : nameOf(first.at);
+    const blocker =
+      next && consents.ask(refusal(next, waiting, triedOn), ...waiting.map((edit) => riskOf(edit, nodes)));
     // guard: spread-untested-edit
-    if (next !== undefined) {
-      const blocker = refusal(next, waiting, first === undefined ? (tried.find(Boolean) ?? "") : nameOf(first.at));
+    if (blocker !== undefined) {
       for (const { at } of waiting) {
         const lastSeen = lastApplied?.[nameOf(at)]?.[path]?.live ?? "missing";
         held.push({ node: nameOf(at), path, blocker, mayBeDamaged: lastSeen !== liveDigest(at.node, path) });
       }
     }
-    if (first !== undefined && Object.keys(first.at.controlPlane.nodes).length > 1) notes.push(noteTrial(first));
+    const stops = first !== undefined && isSelected(first.at) && waiting.length === further.length;
+    if (stops && Object.keys(first.at.controlPlane.nodes).length > 1) notes.push(noteTrial(first));
   }
   return { held, notes };
 }
@@ -98,18 +112,16 @@ function contentDrifts({ drifts }: FileNode): readonly FileDrift[] {
   return drifts.filter(isFileDrift).filter(({ kind }) => kind !== "file-attributes" && kind !== "file-pending");
 }
 
-/** Leaves out repairs, harmless edits, the edits that the owner has allowed, and nodes that have nothing to lose. */
+/** Leaves out repairs, harmless edits, and nodes that have nothing to lose. */
 function findEdits(at: FileNode, lastApplied: LastApplied | undefined): readonly Edit[] {
   return contentDrifts(at).flatMap((drift): readonly Edit[] => {
     const { path, readers } = drift;
     const file = declaredAt(at, path);
     if (file?.kind !== "configuration" || !mayAffectPods(at, readers) || isRepair(at, drift, lastApplied)) return [];
     const isDown = (name: string): boolean => ["stopped", "failed"].includes(statusOf(at, name).state);
-    const consent = { file: path, from: consentValue(at.node, path, file) };
-    const isAllowed = allowsFileRollback(at.controlPlane.allowRollback, path, consent.from);
-    if (isAllowed || ["kubelet", ...readers.filter(runsPods)].some(isDown)) return [];
+    if (["kubelet", ...readers.filter(runsPods)].some(isDown)) return [];
     const risks = risksOf(drift, [file.content ?? "", observedFile(at.node, path)?.text ?? ""]);
-    return risks.length === 0 ? [] : [{ at, path, risks, consent }];
+    return risks.length === 0 ? [] : [{ at, path, risks, file }];
   });
 }
 
@@ -120,7 +132,7 @@ function mayAffectPods({ node }: FileNode, readers: readonly string[]): boolean 
 }
 
 /** Returns no risk only if the file is compared by key, and every changed key is harmless. */
-function risksOf(drift: FileDrift, texts: readonly string[]): readonly Risk[] {
+function risksOf(drift: FileDrift, texts: readonly string[]): readonly Exposure[] {
   const changes = "changes" in drift ? drift.changes : [];
   const isByKey = changes.length > 0 && !changes.some(({ path }) => path.startsWith("line["));
   if (!isByKey) return risksNamedIn([drift.path, ...texts.map((text) => text.replace(/^[ \t]*#.*/gm, ""))]);
@@ -135,7 +147,7 @@ function risksOf(drift: FileDrift, texts: readonly string[]): readonly Risk[] {
   return risks.includes(generalRisk) ? [generalRisk] : knownRisks.filter((risk) => risks.includes(risk));
 }
 
-function risksNamedIn(names: readonly string[]): readonly Risk[] {
+function risksNamedIn(names: readonly string[]): readonly Exposure[] {
   const named = knownRisks.filter(({ pattern }) => names.some((name) => pattern.test(name)));
   return named.length === 0 ? [generalRisk] : named;
 }
@@ -206,15 +218,19 @@ function noteTrial(edit: Edit): Finding {
 
 function refusal(next: Edit, waiting: readonly Edit[], tried: string): Blocker {
   const names = waiting.map(({ at }) => nameOf(at)).sort();
-  const added = [...new Map(waiting.map(({ consent }) => [consent.from, consent])).values()];
-  const value = [...(next.at.controlPlane.allowRollback ?? []), ...added];
-  const selected = names.map((name) => quoteWord(name)).join(" --node ");
-  const allow = rollbackCommand(value.slice(0, -1), added.at(-1) ?? next.consent);
   return {
     reason: "file-needs-test",
     where: nameOf(next.at),
     message: `not changing ${names.join(", ")} until you have tested ${tried}: ${describeRisk(next)}`,
-    nextStep: `${describeTest(next, tried)}; if that fails, correct the declared file; if it works, run \`quorate up --node ${selected}\`, or with the Pulumi CLI, run \`${allow}\` and update again`,
-    nextActions: [{ kind: "edit-declaration", edits: [{ path: ["allowRollback"], value }] }],
+    nextStep: `${describeTest(next, tried)}; if that fails, correct the declared file`,
   };
+}
+
+function riskOf({ at, path, file, risks }: Edit, nodes: readonly FileNode[]): Risk {
+  const { content = "" } = file;
+  // A digest would confirm a guessed password, so such an edit is known by the time at which it reached its first node.
+  const times = nodes.filter((node) => hasDeclaredFile(node, path)).map((node) => changedAt(node, path));
+  const edit = mayHoldCredential(path, content) ? String(Math.min(...times)) : digestOf([content]);
+  const summary = `apply the edit of ${path}, which can break ${risks.map(({ part }) => part).join(" and ")}`;
+  return { kind: "untested-edit", where: nameOf(at), facts: { ...fileFacts(at.node, path, file), edit }, summary };
 }

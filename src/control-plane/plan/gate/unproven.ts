@@ -1,70 +1,74 @@
 // Keeps a failing manifest from spreading. A run stops at the first node where a new manifest fails. This rule keeps the next run from
 // writing that manifest to the remaining nodes.
 
+import { advice, doing, quorate } from "../../../core/advice";
 import type { JsonObject } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
-import { quoteWord } from "../../../core/quote";
 import { isManifestDrift } from "../../../nodes/drift";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import { podChanges } from "../../../nodes/plan/drift";
 import { isSameSetting } from "../../../nodes/plan/pod-diff";
 import { isPodRunning, mayPodRun } from "../../../nodes/plan/pod-stability";
 import type { Blocker, Plan } from "../../control-plane-plan";
-import { isAboutPod } from "../../step";
+import { isAboutPod, type Step } from "../../step";
 import type { ScopeFacts } from "../holds/facts";
-import { type Hold, noHold } from "../holds/hold";
+import type { FindHazards } from "./hazards";
+import { incarnationOf } from "./standing";
 
-/**
- * Holds back the steps that would give a running pod an unproven setting. A setting is unproven if two things are true. First, no node
- * runs the pod with it. Second, another node has (or may have) the setting, and its pod is failing or could not be checked.
- */
-// guard: hold-unproven
-export function holdUnproven(plan: Plan, { controlPlane: { nodes }, observations, onlyNodes = [] }: ScopeFacts): Hold {
-  // With --node, the operator has chosen which nodes get the manifest.
-  if (onlyNodes.length > 0) return noHold;
-  const declaredOn = (node: string, pod: string) => nodes[node]?.staticPods[pod];
-  const kept = plan.steps.flatMap((step) => {
-    if (step.kind !== "restartPod" || !step.endsOldPod) return [];
-    const { node, pod } = step;
-    const { failing, unseen, running } = trialsOf(pod, plan, observations);
-    const blocker = running.length > 0 ? undefined : blockerOf(node, pod, failing[0], unseen[0]);
-    return blocker === undefined ? [] : [{ node, pod, blocker }];
-  });
-  const unwritten = plan.drifts.flatMap((drift) => {
-    if (drift.kind !== "manifest-differs" || !mayPodRun(observations, drift.node, drift.pod)) return [];
-    const { node, pod, changes } = drift;
-    if (!plan.steps.some((step) => isAboutPod(step, drift.node, drift.pod))) return [];
-    const { failing, unseen, running } = trialsOf(pod, plan, observations);
-    const firstAmong = (others: readonly string[]) =>
-      changes.flatMap((change) => {
-        const isTriedOn = (other: string) => isShared(change, declaredOn(other, pod), declaredOn(node, pod));
-        return running.some(isTriedOn) ? [] : others.filter(isTriedOn);
-      })[0];
-    const blocker = blockerOf(node, pod, firstAmong(failing), firstAmong(unseen));
-    return blocker === undefined ? [] : [{ node, pod, blocker }];
-  });
-  const held = [...kept, ...unwritten];
-  return {
-    steps: plan.steps.filter((step) => held.some(({ node, pod }) => isAboutPod(step, node, pod))),
-    blockers: held.map(({ blocker }) => blocker),
+export function unprovenHazards(plan: Plan, facts: ScopeFacts): FindHazards {
+  return ({ kind, where: node, subject: pod }, step) => {
+    const trial = kind === "process" && isAboutPod(step, node, pod) ? findTrial(step, pod, plan, facts) : undefined;
+    if (trial === undefined) return [];
+    const { triedOn, hasFailed } = trial;
+    const refusal: Blocker = hasFailed
+      ? {
+          reason: "manifest-unproven",
+          where: node,
+          message: describeHeldPod(node, pod, triedOn),
+          nextStep: doing(
+            { kind: "investigate" },
+            `correct the declared manifest, unless the problem is specific to ${triedOn}`,
+          ),
+        }
+      : {
+          reason: "observation-unknown",
+          where: node,
+          message: `node ${node}: not updating ${pod}: the declared manifest may already have been tried on ${triedOn}, where the pod could not be checked`,
+          nextStep: doing({ kind: "retry" }, advice`run ${quorate("preview")} again`),
+        };
+    const summary = `give the running ${pod} a manifest that ${hasFailed ? "has" : "may have"} failed on ${triedOn}`;
+    const own = { pod, triedOn, incarnation: incarnationOf(node, pod, facts) };
+    return [{ refusal, risk: { kind: "unproven-manifest", where: node, facts: own, summary } }];
   };
 }
 
-function blockerOf(node: string, pod: string, failedOn?: string, unseenOn?: string): Blocker | undefined {
-  const overrule = (other: string) =>
-    `if the problem is specific to ${other}, run \`quorate up --node ${quoteWord(node)}\``;
-  if (failedOn !== undefined) {
-    const nextStep = `correct the declared manifest; ${overrule(failedOn)}`;
-    return { reason: "manifest-unproven", where: node, message: describeHeldPod(node, pod, failedOn), nextStep };
-  }
-  if (unseenOn === undefined) return undefined;
-  const message = `node ${node}: not updating ${pod}: the declared manifest may already have been tried on ${unseenOn}, where the pod could not be checked`;
-  return {
-    reason: "observation-unknown",
-    where: node,
-    message,
-    nextStep: `run \`quorate preview\` again; ${overrule(unseenOn)}`,
+/**
+ * Finds the node that makes a setting of the step unproven. No node runs the pod with that setting, and this one has or may have the
+ * setting while its pod is failing or could not be checked.
+ */
+// guard: spread-unproven-manifest
+function findTrial(
+  step: Step,
+  pod: string,
+  plan: Plan,
+  { controlPlane: { nodes }, observations }: ScopeFacts,
+): { readonly triedOn: string; readonly hasFailed: boolean } | undefined {
+  const { node } = step;
+  const { failing, unseen, running } = trialsOf(pod, plan, observations);
+  const changes = plan.drifts.flatMap((drift) =>
+    drift.kind === "manifest-differs" && drift.node === node && drift.pod === pod ? drift.changes : [],
+  );
+  const firstAmong = (others: readonly string[]): string | undefined => {
+    if (step.kind === "restartPod") return running.length > 0 ? undefined : others[0];
+    if (!mayPodRun(observations, node, pod)) return undefined;
+    return changes.flatMap((change) => {
+      const isTriedOn = (other: string) =>
+        isShared(change, nodes[other]?.staticPods[pod], nodes[node]?.staticPods[pod]);
+      return running.some(isTriedOn) ? [] : others.filter(isTriedOn);
+    })[0];
   };
+  const triedOn = firstAmong(failing) ?? firstAmong(unseen);
+  return triedOn === undefined ? undefined : { triedOn, hasFailed: failing.includes(triedOn) };
 }
 
 export function describeHeldPod(node: string, pod: string, failedOn: string): string {

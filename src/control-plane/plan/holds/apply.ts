@@ -2,16 +2,16 @@
 // that earlier rules kept. Stages and their rules are listed in the order in which they apply. The rules that depend on what a run has
 // done so far are in converge/run-holds.ts.
 
+import { withAccepted } from "../../../core/consent";
+import { invariantError } from "../../../core/errors";
 import { isEtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
 import { holdUnpausedStarts } from "../boot/order";
 import { holdForReplacedCa } from "../certificates/replaced-cas";
 import { holdLaterStages } from "../changes/rollout";
-import { holdUnproven } from "../gate/unproven";
-import { holdUndeclaredEncryption, holdUnverified } from "../gate/unverified";
-import { holdRestartWithoutKey } from "../keys/files";
-import { holdRestoreWithoutKey } from "../keys/in-memory";
+import { holdRisks } from "../gate";
+import { holdNodeRisks } from "../gate/node";
 import {
   holdDataChanges,
   holdForDamagedProgram,
@@ -29,16 +29,13 @@ import { holdUndeclared } from "../scope/partial-plans";
 import { holdUnrehearsed } from "../scope/unrehearsed";
 import { holdDefeated } from "./cause-rules";
 import { holdChainForUnreadyNodes, holdChainWhileLocked, holdWaitsWithoutQuorum } from "./etcd-rules";
-import type { ScopeFacts } from "./facts";
-import { holdRestartsBeforeFiles, holdUnsafeFileSteps } from "./file-rules";
+import type { PassFacts, ScopeFacts } from "./facts";
 import type { Hold, PlanHold } from "./hold";
 import {
   holdEtcdOwnedSteps,
   holdLockedNode,
-  holdMemberStops,
   holdSecondStart,
   holdUnsafeEnables,
-  holdUnsafeRenewals,
   holdUnverifiedMachine,
   holdWritersDuringRestore,
 } from "./node-rules";
@@ -51,14 +48,11 @@ export const applyRenewalRules = listStage([holdChainForUnreadyNodes]);
 export const applyNodeRules = listStage([
   holdLockedNode,
   holdUnverifiedMachine,
-  holdUnsafeRenewals,
-  holdUnsafeFileSteps,
-  holdRestartsBeforeFiles,
-  holdSecondStart,
   holdEtcdOwnedSteps,
   holdUnsafeEnables,
   holdWritersDuringRestore,
-  holdMemberStops,
+  holdNodeRisks,
+  holdSecondStart,
 ]);
 
 /** 3. The etcd chain, once the blockers of all nodes are known. */
@@ -83,18 +77,27 @@ export const applyRestoreRules = planStage<RestoreFacts>([
 ]);
 
 /** 7. Steps that this resource or this run is not allowed to run. */
-export const applyScopeRules = planStage<ScopeFacts>([
-  holdForReplacedCa,
-  holdRestartWithoutKey,
-  holdRestoreWithoutKey,
-  holdUndeclared,
-  holdIgnored,
-  holdUnproven,
-  holdUnverified,
-  holdUndeclaredEncryption,
-  holdOtherNodes,
-  holdUnapproved,
-]);
+export const applyScopeRules = planStage<ScopeFacts>([holdForReplacedCa, holdUndeclared, holdIgnored, holdOtherNodes]);
+
+const applyRiskRules = planStage([holdRisks]);
+
+export const applyApprovalRules = planStage<ScopeFacts>([holdUnapproved]);
+
+export type Pass = (plan: Plan, facts: PassFacts) => Plan;
+
+/** Returns the gate as a pass. The `later` passes see its result, but can neither add a step nor drop one of its refusals. */
+export function gateThen(...later: readonly Pass[]): Pass {
+  return (proposed, facts) => {
+    const gated = applyRiskRules(proposed, facts);
+    const plan = later.reduce((draft, pass) => pass(draft, facts), gated);
+    // guard: bypass-gate
+    if (plan.steps.some((step) => !gated.steps.includes(step))) throw invariantError("a step was added after the gate");
+    const dropped = gated.blockers
+      .slice(proposed.blockers.length)
+      .filter((blocker) => !plan.blockers.includes(blocker));
+    return withAccepted(applyHold(plan, { steps: [], blockers: dropped }), facts.consents);
+  };
+}
 
 /** 8. Only for `up`, when the rehearsal of the plan in the simulator failed or could not run. */
 export const applyRehearsalRules = planStage([holdUnrehearsed]);

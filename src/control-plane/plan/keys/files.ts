@@ -2,22 +2,27 @@
 
 import { idsOf } from "../../../certificates/key-material";
 import { type CertificatesObservation, type ObservedCa, sharesFingerprint } from "../../../certificates/observation";
-import { knownFields } from "../../../core/known-fields";
+import { acceptRisks, advice, commandFor } from "../../../core/advice";
+import { nameRisk } from "../../../core/consent/risk";
 import type { NextAction } from "../../../core/next-action";
 import type { NodeDrift } from "../../../nodes/drift";
 import { allowsFileRollback, rollbackCommand } from "../../../nodes/live-change";
 import { observedNode } from "../../../nodes/observation";
-import { mayPodRun } from "../../../nodes/plan/pod-stability";
-import type { Blocker, Plan } from "../../control-plane-plan";
-import type { Step } from "../../step";
+import type { Blocker } from "../../control-plane-plan";
 import { flaggedPath } from "../certificates/declared-credentials";
 import { acceptedKeyIds, type ReplacedCa } from "../certificates/replaced-cas";
 import type { FileWrite } from "../files/changes";
-import type { ScopeFacts } from "../holds/facts";
-import type { Hold } from "../holds/hold";
-import { isNewerThan } from "./loaded";
 import { findKeySource, type KeyFacts } from "./sources";
-import { consentOf, isVerified, type KeyState, keyStatesOf, partnersOf, unverifiedFingerprint } from "./states";
+import {
+  consentOf,
+  isVerified,
+  type KeyState,
+  keyStatesOf,
+  mayOverwrite,
+  overwriteRisk,
+  partnersOf,
+  unverifiedFingerprint,
+} from "./states";
 
 export interface KeyPlan {
   readonly drifts: readonly NodeDrift[];
@@ -49,8 +54,7 @@ function planFile(file: KeyState, facts: KeyFacts): Partial<KeyPlan> {
   if (file.state === "intact") return {};
   const { ids } = file.live;
   const fault = "is valid, but is not the declared version";
-  const consent = { file: path, from: consentOf(file.live) };
-  const isAllowed = allowsFileRollback(controlPlane.allowRollback, path, consent.from);
+  const isAllowed = mayOverwrite(file, facts);
   const cas = [file, ...partnersOf(file, keyStatesOf(controlPlane, node, observations))];
   const accepted = [...acceptedKeyIds(controlPlane), ...cas.flatMap((ca) => history.lastAuthorities?.[ca.path] ?? [])];
   // A restored snapshot needs the keys of its backup.
@@ -63,17 +67,13 @@ function planFile(file: KeyState, facts: KeyFacts): Partial<KeyPlan> {
     path === flaggedPath(apiServer, "--service-account-signing-key-file") && !isVerified(file, observations);
   // guard: overwrite-valid-key
   if (!isAllowed) {
-    const value = [...(controlPlane.allowRollback ?? []), consent].map((rollback) => knownFields(rollback));
-    const cost = file.entry.contains === "encryption" ? ", which cannot read what a new secret has encrypted" : "";
+    const risk = nameRisk(overwriteRisk(file, facts));
     const blocker: Blocker = {
       reason: "key-file-changed",
       where: node,
       message: `node ${node}: ${path} ${fault}`,
-      nextStep: `if the key was rotated on purpose, run \`quorate capture --update\`; to put the declared version back${cost}, run \`${rollbackCommand(controlPlane.allowRollback, consent)}\`, then \`quorate up\``,
-      nextActions: [
-        { kind: "update-declaration" },
-        { kind: "edit-declaration", edits: [{ path: ["allowRollback"], value: value }] },
-      ],
+      nextStep: advice`if the key was rotated on purpose, run ${commandFor({ kind: "update-declaration" })}; to ${risk.summary}, ${acceptRisks([risk.id])}`,
+      risks: [risk],
     };
     const replaced = rejectsTokens ? [{ path, keyIds: ids, evidence: "is not the declared service account key" }] : [];
     return { drifts: [driftOf(file, fault)], blockers: [blocker], replaced };
@@ -158,32 +158,4 @@ export function withRestoredCas(seen: CertificatesObservation, { states, writes 
   const isLost = (path: string) => states.some((file) => file.path === path && file.state === "lost");
   const kept = seen.authorities.filter(({ path }) => !isLost(path) && !restored.some((ca) => ca.path === path));
   return { ...seen, authorities: [...kept, ...restored] };
-}
-
-/**
- * Holds the restart of a running pod whose key file is lost, or was replaced without consent after the pod had started. The pod may have
- * the only copy of the key.
- */
-// guard: hold-restart-without-key
-export function holdRestartWithoutKey({ steps, blockers }: Plan, facts: ScopeFacts): Hold {
-  const { controlPlane, observations } = facts;
-  const isHeld = (step: Step) => {
-    const { node } = step;
-    if (!blockers.some(({ reason, where }) => reason.startsWith("key-file-") && where === node)) return false;
-    const isWritten = (path: string) =>
-      steps.some((other) => other.kind === "writeFile" && other.node === node && other.path === path);
-    const isUnsafe = (file: KeyState, pod: string) =>
-      file.state === "lost" ||
-      (file.state === "changed" && file.entry.contains !== undefined && isNewerThan(pod, file, facts));
-    const files = keyStatesOf(controlPlane, node, observations).filter(({ path }) => !isWritten(path));
-    return restartedPods(step)
-      .filter((pod) => mayPodRun(observations, node, pod))
-      .some((pod) => files.some((file) => file.entry.pods?.includes(pod) && isUnsafe(file, pod)));
-  };
-  return { steps: steps.filter(isHeld) };
-}
-
-export function restartedPods(step: Step): readonly string[] {
-  if (step.kind === "renewCertificates") return step.restarted?.programs ?? [];
-  return step.kind === "restartPod" || step.kind === "writeManifest" ? [step.pod] : [];
 }

@@ -1,29 +1,17 @@
 // Keeps a restore from stopping an API server whose memory may hold the only copy of an encryption key.
 
 import { restartCommand } from "../../../causes/requests/commands";
-import { isEtcdStep } from "../../../etcd/steps";
 import { lacksEncryption } from "../../../nodes/encryption";
 import { containersOf, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ScopeFacts } from "../holds/facts";
-import { type Hold, noHold } from "../holds/hold";
 import { isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded";
 import { mayRollBackEncryption } from "./replaced-secrets";
 import type { KeyFacts } from "./sources";
 import { allKeyStates, isEncryption, type KeyState } from "./states";
 
 const apiServer = "kube-apiserver";
-
-/** Holds all of etcd's steps, because the kubelet also restarts an API server that has lost etcd. */
-// guard: hold-restore-without-key
-export function holdRestoreWithoutKey({ steps }: Plan, scope: ScopeFacts): Hold {
-  const stopped = steps.filter(({ kind }) => kind === "etcdStopWriters").map(({ node }) => node);
-  if (stopped.length === 0) return noHold;
-  const files = allKeyStates(scope.controlPlane, scope.observations).filter(({ node }) => stopped.includes(node));
-  const blockers = keyInMemoryBlockers(files, { ...scope, history: scope.readHistory?.() ?? {} });
-  return blockers.length === 0 ? noHold : { steps: steps.filter(isEtcdStep), blockers };
-}
 
 /** Returns a blocker for each of these files whose API server must not be stopped. */
 export function keyInMemoryBlockers(files: readonly KeyState[], facts: KeyFacts): readonly Blocker[] {

@@ -2,13 +2,12 @@
 // name with each value, so the evidence is what the API servers can read.
 
 import { keyNameOf } from "../../../certificates/encryption-keys";
-import { allowsFileRollback } from "../../../nodes/live-change";
 import type { NodeObservation } from "../../../nodes/observation";
 import { isPodRunning } from "../../../nodes/plan/pod-stability";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { KeyHistory } from "../history";
 import { hasNeverReadStoredData, isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded";
-import { allKeyStates, consentOf, isEncryption, type KeyState, type KeyVersion } from "./states";
+import { allKeyStates, isEncryption, type KeyState, type KeyVersion, mayOverwrite } from "./states";
 
 interface Facts {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -60,12 +59,7 @@ export function mayRollBackEncryption(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
 ): boolean {
-  const { allowRollback } = controlPlane;
-  if (allowRollback === undefined) return false;
   return allKeyStates(controlPlane, observations).some(
-    (file) =>
-      file.state === "changed" &&
-      isEncryption(file, controlPlane) &&
-      allowsFileRollback(allowRollback, file.path, consentOf(file.live)),
+    (file) => isEncryption(file, controlPlane) && mayOverwrite(file, { controlPlane, observations }),
   );
 }

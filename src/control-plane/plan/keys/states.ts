@@ -2,12 +2,16 @@
 
 import { idsOf } from "../../../certificates/key-material";
 import { type KeyMaterial, materialAt, sharesFingerprint } from "../../../certificates/observation";
+import type { Consents } from "../../../core/consent";
+import type { Risk } from "../../../core/consent/risk";
 import { encryptionFlag } from "../../../nodes/encryption";
+import { observedFile } from "../../../nodes/files/readers";
 import { sha256Of } from "../../../nodes/files/record";
 import { consentByTime } from "../../../nodes/live-change";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { filesOfKind, flaggedPath, type KeyEntry } from "../certificates/declared-credentials";
+import { consentsOf } from "../consents";
 
 /** The fingerprint of an encryption configuration that no API server had proven when it was first captured. No copy matches it. */
 export const unverifiedFingerprint = "unverified";
@@ -113,4 +117,27 @@ export function partnersOf({ path, entry }: KeyState, states: readonly KeyState[
 export function isVerified({ node, entry }: KeyState, observations: readonly NodeObservation[]): boolean {
   const materials = valueIn(observedNode(observations, node)?.certificates)?.credentials?.materials ?? [];
   return materials.some((material) => material.contains === "public-key" && matches(entry, material));
+}
+
+interface ConsentFacts {
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly observations: readonly NodeObservation[];
+  readonly consents?: Consents;
+}
+
+/** Returns the risk of replacing a valid file by the declared version. */
+export function overwriteRisk(
+  { node, path, live, entry }: KeyState & { readonly live: KeyVersion },
+  facts: ConsentFacts,
+): Risk {
+  const observed = observedNode(facts.observations, node);
+  const changedAt = observed && observedFile(observed, path)?.changedAtSeconds;
+  const cost = entry.contains === "encryption" ? ", which cannot read what a new secret has encrypted" : "";
+  const summary = `replace ${path} by the declared version${cost}`;
+  return { kind: "overwrite-key", where: node, facts: { path, from: consentOf(live), changedAt }, summary };
+}
+
+export function mayOverwrite(file: KeyState, facts: ConsentFacts): boolean {
+  const { consents = consentsOf(facts.controlPlane) } = facts;
+  return file.state === "changed" && consents.accepts(overwriteRisk(file, facts));
 }

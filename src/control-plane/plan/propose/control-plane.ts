@@ -1,6 +1,7 @@
 // Plans the entire control plane from one observation of every node. The planner is pure: the same observations always give the
 // same plan.
 
+import type { Consents } from "../../../core/consent";
 import { type Finding, fault } from "../../../core/finding";
 import { mapValues } from "../../../core/json";
 import type { NodeDeclaration } from "../../../nodes/declaration";
@@ -116,6 +117,7 @@ export function planControlPlane(
           machineBlockers: machineBlockers[name] ?? [],
         },
         guard,
+        fileLimits.consents,
       ),
     );
   const steps = [...plans].sort(bySafety).flatMap(({ steps }) => steps);
@@ -168,6 +170,7 @@ function planOne(
   observation: NodeObservation | undefined,
   { drifts, unitNotes, renewal, files, machine, machineBlockers }: NodeAssessment,
   guard: EtcdGuard | undefined,
+  consents: Consents,
 ): NodePlan {
   if (observation === undefined || observation.kind === "unreachable") {
     const blockers = [unreachableBlocker(name, observation)];
@@ -176,9 +179,10 @@ function planOne(
   const isCovered = guard?.covers(name) === true;
   const renewals = renewal?.steps ?? [];
   const { writes = [], loads = [], endings = [], pending = [], notes = [] } = files ?? {};
+  const clientRestarts = planClientRestarts(declared, drifts);
   const pause = isCovered
     ? { canBootEtcd: true, blockers: [] }
-    : checkEtcdBoot(observation, declared, drifts, [...writes, ...loads, ...renewals]);
+    : checkEtcdBoot(observation, declared, drifts, [...writes, ...loads, ...renewals, ...clientRestarts]);
   const blockers = [
     ...machineBlockers,
     ...unknownBlockers(pause.blockers.length === 0 ? observation : withoutEtcdData(observation), declared),
@@ -192,12 +196,13 @@ function planOne(
     ...writes,
     ...loads.filter((step) => !restarts.includes(step)),
     ...renewals,
-    ...planClientRestarts(declared, drifts),
+    ...clientRestarts,
     ...planNode(controlPlane, declared, observation, drifts, limits),
     ...planRegistration(name, drifts, machine !== undefined, controlPlane.containerStartTimeoutSeconds),
     ...endings,
   ];
-  const facts = { observation, machineBlockers, renewals, files, canBootEtcd: pause.canBootEtcd, guard };
+  const keptRunning = files?.keptRunning ?? [];
+  const facts = { observation, machineBlockers, keptRunning, consents, canBootEtcd: pause.canBootEtcd, guard };
   const allowed = applyNodeRules(wanted, facts);
   const guarded = (step: NodeStep) =>
     withBootCondition(step, observation, controlPlane.manifestDirectory, guard?.etcd.runner);

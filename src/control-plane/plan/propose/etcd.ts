@@ -26,8 +26,8 @@ import type { ControlPlaneDeclaration } from "../../declaration";
 import { isAboutServer, isWaitForServer, type Step } from "../../step";
 import { insertPauses } from "../boot/order";
 import { consentsOf } from "../consents";
-import { isRestartPending } from "../gate/stopping-etcd";
 import { restoresApiServer } from "./harmless-steps";
+import { isRestartPending } from "./member-manifest";
 import { retiredPods, retirementOf } from "./retirement";
 import { findSeparateWriters } from "./separate-writers";
 

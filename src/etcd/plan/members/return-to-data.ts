@@ -8,13 +8,11 @@ import { startMember } from "../../steps/start-member";
 import { waitForMember } from "../../steps/wait-for-member";
 import { isEmptyStore } from "../adopt";
 import { whyEmptied } from "../assess/emptied";
+import { gapSecondsMax } from "../assess/moved-data";
 import { unusedDataOf } from "../assess/unused-data";
 import { servingClusters } from "../assess/votes";
 import { startBlocker } from "../preflight";
 import { stopAllWriters } from "../restore";
-
-/** If the declared directory was given up for longer than this, the cluster may have run on other data in between. */
-const gapSecondsMax = 3600;
 
 /** Returns no steps unless it is safe to restart etcd as declared. The API servers stop first, because they cache the empty cluster. */
 export function returnToDeclaredData(planning: Planning): readonly EtcdStep[] {

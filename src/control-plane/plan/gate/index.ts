@@ -1,0 +1,68 @@
+// Passes a control plane's steps through the gate (src/core/gate.ts). A refused step takes the steps that depend on it along.
+
+import { gate } from "../../../core/gate";
+import { isEtcdStep } from "../../../etcd/steps";
+import type { Plan } from "../../control-plane-plan";
+import { disturbancesOf, isWait, type Step, stepKind } from "../../step";
+import { awaitsPause } from "../boot/order";
+import type { PassFacts } from "../holds/facts";
+import { noHold, type PlanHold } from "../holds/hold";
+import { dataSwitchHazards } from "./data-switch";
+import type { HazardSource } from "./hazards";
+import { keyHazards } from "./keys";
+import { awaits } from "./node";
+import { standingOf } from "./standing";
+import { unprovenHazards } from "./unproven";
+import { unverifiedHazards } from "./unverified";
+
+/** The harms that are known beyond the gate's own two questions: has the step a reason, and does it stop the last copy? */
+const hazardSources: readonly HazardSource[] = [dataSwitchHazards, keyHazards, unprovenHazards, unverifiedHazards];
+
+// guard: gate
+export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
+  if (plan.steps.every(isWait)) return noHold;
+  const finders = hazardSources.map((source) => source(plan, facts));
+  const postponed = new Set<Step>();
+  const verdict = gate(
+    plan.steps,
+    {
+      disturbs: disturbancesOf,
+      describe: (step) => stepKind(step).describe(step),
+      assess(disturbance, step) {
+        const standing = standingOf(disturbance, step, plan, facts);
+        const hazards = finders.flatMap((find) => find(disturbance, step));
+        const isCopyComing = standing.isLastCopy && plan.steps.some((other) => startsCopy(other, disturbance));
+        if (!isCopyComing || standing.reason !== "difference" || standing.state !== "works")
+          return { ...standing, hazards };
+        postponed.add(step);
+        return { ...standing, hazards, isLastCopy: false };
+      },
+    },
+    facts.consents,
+  );
+  const held = plan.steps.filter((step) => verdict.steps.some((refused) => dependsOn(step, refused, plan)));
+  const isIdlePause = (step: Step): boolean => {
+    if (step !== plan.etcd?.boot.pauses[step.node] || plan.etcd.chain.includes(step)) return false;
+    const starts = plan.steps.filter((other) => other.node === step.node && awaitsPause(other, plan.etcd?.boot));
+    return starts.length > 0 && starts.every((start) => held.includes(start));
+  };
+  const later = plan.steps.filter(
+    (step) => !held.includes(step) && [...postponed].some((first) => dependsOn(step, first, plan)),
+  );
+  return {
+    steps: [...held, ...plan.steps.filter(isIdlePause), ...later],
+    blockers: verdict.blockers,
+    deferred: later.map((step) => ({ ...step, isForecast: true })),
+  };
+}
+
+function startsCopy(step: Step, { where, subject }: { readonly where: string; readonly subject: string }): boolean {
+  return step.kind === "waitForPod" && step.pod === subject && step.node !== where && step.isForecast !== true;
+}
+
+function dependsOn(step: Step, refused: Step, { etcd }: Plan): boolean {
+  if (step === refused || awaits(step, refused)) return true;
+  // etcd's steps cannot run partially.
+  if (isEtcdStep(refused)) return isEtcdStep(step) && refused !== etcd?.boot.pauses[refused.node];
+  return refused.kind === "copyAuthorities" && step.node === refused.node;
+}

@@ -1,0 +1,35 @@
+// Recognizes a member whose data was moved on purpose, so that the declared directory has an outdated copy or none.
+
+import { answered, type EtcdObservation } from "../../observation";
+import { isEmptyStore } from "../adopt";
+import { runsAnotherMember } from "./emptied";
+
+/** If the declared directory was given up for longer than this, the cluster may have run on other data in between. */
+export const gapSecondsMax = 3600;
+
+/** Returns the directory that the member last used, unless it is the declared one, or is known to have none of the cluster's data. */
+// guard: revert-moved-data-directory
+export function findMovedData(etcd: EtcdObservation, name: string): string | undefined {
+  const { data, settings: { running, configured } = {}, status, kubeSystem } = etcd;
+  const settings = running ?? configured;
+  // A definition that cannot be parsed still names its directory.
+  const named = data.others?.find(({ isNamed }) => isNamed)?.path.slice(0, -"/member".length);
+  const used = settings?.dataDirectory ?? named;
+  if (used === undefined || used === data.directory || runsAnotherMember(etcd, name)) return undefined;
+  const other = data.others?.find(({ path }) => path === `${used}/member`);
+  const lastUsed = data.writtenAtSeconds;
+  if (other !== undefined) {
+    const gapSeconds = (other.createdAtSeconds ?? -Infinity) - (lastUsed ?? Infinity);
+    const startedEmpty =
+      gapSeconds >= 0 && gapSeconds <= gapSecondsMax && other.createdAtSeconds !== data.createdAtSeconds;
+    return startedEmpty || other.writtenAtSeconds < (lastUsed ?? 0) ? undefined : used;
+  }
+  if (running !== undefined || (status.kind === "seen" && !etcd.service.hasProcess)) {
+    const isEmpty = isEmptyStore(answered(status)?.revision ?? Infinity, 0);
+    return isEmpty || (lastUsed ?? Infinity) <= (kubeSystem?.createdAtSeconds ?? 0) ? undefined : used;
+  }
+  // etcd falls back to NAME.etcd if its setting is lost.
+  const isDefault = used.endsWith(`/${settings?.name}.etcd`);
+  const isEmpty = data.emptyPaths?.some((path) => `${used}/`.startsWith(`${path}/`));
+  return etcd.service.hasProcess || isDefault || isEmpty ? undefined : used;
+}

@@ -1,0 +1,166 @@
+// The gate, with the real planner and with one that proposes a needless step.
+
+import { expect } from "chai";
+import { consentsOf } from "../../../src/control-plane/plan/consents";
+import { gateThen } from "../../../src/control-plane/plan/holds/apply";
+import { Planner, planOnce } from "../../../src/control-plane/plan/planner";
+import { mapValues } from "../../../src/core/json";
+import { resolveMember } from "../../../src/etcd/settings";
+import { observeNode } from "../../../src/simulator";
+import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
+import { expectWording } from "../../wording";
+import { FileCluster, stepName } from "../converge/file-cluster";
+
+const apiServer = "kube-apiserver";
+const observe = ({ world, controlPlane }: FileCluster) =>
+  Object.keys(controlPlane.nodes).map((node) => observeNode(world, node, controlPlane));
+const risksOf = ({ blockers }) => blockers.flatMap(({ risks = [] }) => risks);
+const kindsOf = (plan) => [...new Set(risksOf(plan).map(({ kind }) => kind))];
+const replaced = (value, from: string, to: string) => JSON.parse(JSON.stringify(value).replaceAll(from, to));
+const lost = (node: string, pod: string) => ({ kind: "manifest-removed", node, fileName: `${pod}.yaml` });
+
+function accept(cluster: FileCluster, plan = cluster.preview()): FileCluster {
+  cluster.controlPlane = { ...cluster.controlPlane, accept: risksOf(plan).map(({ id }) => id) };
+  return cluster;
+}
+
+describe("the gate, behind a planner that proposes a needless step", () => {
+  function planWith(cluster: FileCluster, step: object) {
+    const planner = (controlPlane, observations, history) => ({
+      ...planOnce({ controlPlane, observations, history }),
+      steps: [{ node: "cp-0", reason: "it is broken", ...step }],
+    });
+    const options = { ...cluster, listSnapshots: () => ({ backups: [] }), parts: { planner } };
+    return new Planner(options).plan(observe(cluster));
+  }
+  const restart = { kind: "restartPod", pod: apiServer };
+  const place = { manifestDirectory: "/etc/kubernetes/manifests", fileName: "etcd.yaml", archiveDirectory: "/a" };
+
+  it("stops the restart of the last API server [guard: gate] [guard: step-without-reason]", () => {
+    const others = ["cp-1", "cp-2"].map((node) => lost(node, apiServer));
+    for (const cluster of [new FileCluster(1), new FileCluster(3).suffer(others)]) {
+      const plan = planWith(cluster, restart);
+      expect([plan.steps, kindsOf(plan)]).to.deep.equal([[], ["no-reason"]]);
+    }
+    expectWording(
+      planWith(new FileCluster(1), restart).blockers.flatMap(({ message, nextStep }) => [message, nextStep]),
+    );
+  });
+
+  it("stops whatever else disturbs a healthy cluster", () => {
+    const cluster = new FileCluster(3);
+    const at = resolveMember(cluster.controlPlane.etcd, "cp-0");
+    const memberId = cluster.preview().etcd.assessment.members[1].entry.id;
+    for (const step of [
+      { kind: "restartService", service: "containerd", manager: "systemd" },
+      { kind: "archiveFile", path: kubeadmPaths.auditPolicy, archiveDirectory: "/a" },
+      { kind: "setFileAttributes", path: kubeadmPaths.auditPolicy, mode: "0666" },
+      { kind: "archiveStrayManifest", ...place },
+      { kind: "etcdStopMember", at },
+      { kind: "etcdArchiveData", at },
+      { kind: "etcdRemoveMember", at, memberId, memberName: "cp-1" },
+    ]) {
+      const plan = planWith(cluster, step);
+      expect([plan.steps, kindsOf(plan)], step.kind).to.deep.equal([[], ["no-reason"]]);
+    }
+  });
+
+  it("stops a switch of the data directory, also while etcd is down [guard: switch-data-directory]", () => {
+    const cluster = new FileCluster(1).suffer([lost("cp-0", "etcd")]);
+    const manifest = replaced(cluster.controlPlane.nodes["cp-0"].staticPods.etcd, "/var/lib/etcd", "/data/etcd");
+    const plan = planWith(cluster, { kind: "writeManifest", pod: "etcd", manifest, ...place });
+    expect([plan.steps, kindsOf(plan)]).to.deep.equal([[], ["data-switch"]]);
+  });
+
+  it("lets the step run with its ID, until the process has been replaced", () => {
+    const cluster = new FileCluster(1);
+    const { steps, accepted } = planWith(accept(cluster, planWith(cluster, restart)), restart);
+    expect([steps.length, accepted.map(({ by }) => by)]).to.deep.equal([1, ["accept"]]);
+    cluster.suffer([{ kind: "reader-restarted", node: "cp-0", reader: apiServer }], 120);
+    expect(planWith(cluster, restart).steps).to.deep.equal([]);
+  });
+
+  it("keeps its result from the later passes [guard: bypass-gate]", () => {
+    const cluster = new FileCluster(1);
+    const { controlPlane } = cluster;
+    const plan = { ...cluster.preview(), steps: [{ node: "cp-0", ...restart }] };
+    const facts = { controlPlane, observations: observe(cluster), consents: consentsOf(controlPlane) };
+    expect(kindsOf(gateThen((gated) => ({ ...gated, blockers: [] }))(plan, facts))).to.deep.equal(["no-reason"]);
+    expect(() => gateThen(() => plan)(plan, facts)).to.throw("after the gate");
+  });
+});
+
+describe("the last working API server", function () {
+  this.timeout(120_000);
+  const withLastServer = (cluster: FileCluster) =>
+    cluster.suffer([lost("cp-1", apiServer), lost("cp-2", apiServer), lost("cp-0", "kube-scheduler")]);
+
+  function withEdit(): FileCluster {
+    const cluster = withLastServer(new FileCluster(3));
+    const nodes = mapValues(cluster.controlPlane.nodes, (node) =>
+      replaced(node, `"command":["${apiServer}"`, `"command":["${apiServer}","--v=4"`),
+    );
+    return Object.assign(cluster, { controlPlane: { ...cluster.controlPlane, nodes } });
+  }
+
+  it("does not get a rejected file when --node selects it for another repair", async () => {
+    const cluster = new FileCluster(3).edit(kubeadmPaths.auditPolicy, "Metadata", "Everything");
+    expect((await cluster.up()).reasons).to.deep.equal(["file-rejected"]);
+    withLastServer(cluster).onlyNodes = ["cp-0"];
+    const { steps, plan } = await cluster.up();
+    expect([steps, kindsOf(plan)]).to.deep.equal([["cp-0 writeManifest kube-scheduler.yaml"], ["rejected-file"]]);
+  });
+
+  it("does not get an edited manifest without consent, and the other repairs go on [guard: stop-last-copy]", async () => {
+    const cluster = Object.assign(withEdit(), { onlyNodes: ["cp-0"] });
+    const { steps, plan } = await cluster.up();
+    expect([steps, kindsOf(plan)]).to.deep.equal([["cp-0 writeManifest kube-scheduler.yaml"], ["last-copy"]]);
+    expect((await accept(cluster).up()).steps).to.deep.equal(["cp-0 writeManifest kube-apiserver.yaml"]);
+  });
+
+  it("gets it without consent once the run has repaired another one", async () => {
+    const cluster = withEdit();
+    expect(cluster.preview().blockers).to.deep.equal([]);
+    const writes = (await cluster.repair()).filter((step) => step.includes(apiServer));
+    expect(writes.indexOf("cp-0 writeManifest kube-apiserver.yaml")).to.be.above(0);
+  });
+});
+
+describe("etcd's data that was moved without a capture", function () {
+  this.timeout(120_000);
+
+  async function stoppedAfterMove(count: number, removesOld: boolean): Promise<FileCluster> {
+    const cluster = new FileCluster(count);
+    await cluster.repair();
+    const nodes = Object.keys(cluster.controlPlane.nodes);
+    for (const node of nodes) cluster.suffer([{ kind: "owner-moved-data", node, to: "/data/etcd", removesOld }], 180);
+    const stops = (node: string) => [
+      { kind: "service-stopped", node, service: "kubelet" },
+      { kind: "containers-stopped", node },
+    ];
+    return cluster.suffer(nodes.flatMap(stops));
+  }
+
+  for (const [count, removesOld] of [
+    [1, false],
+    [1, true],
+    [3, false],
+  ] as const)
+    it(`is started where it is (${count} nodes, the old copy ${removesOld ? "removed" : "kept"})`, async () => {
+      const cluster = await stoppedAfterMove(count, removesOld);
+      const { steps, plan } = await cluster.up();
+      expect(steps).to.deep.equal(
+        Object.keys(cluster.controlPlane.nodes).map((node) => `${node} startService kubelet`),
+      );
+      expect(plan.etcd.assessment.quorum).not.to.equal(undefined);
+      expect(plan.drifts.map(({ kind }) => kind)).not.to.include("pod-not-running");
+      expect(kindsOf(plan)).to.deep.equal(["data-switch"]);
+      expectWording(plan.blockers.flatMap(({ message, nextStep }) => [message, nextStep]));
+    });
+
+  it("is given up with consent", async () => {
+    const { steps, accepted } = accept(await stoppedAfterMove(1, false)).preview();
+    expect(steps.map(stepName)).to.include("cp-0 etcdStartMember cp-0");
+    expect(accepted.map(({ kind }) => kind)).to.deep.equal(["data-switch"]);
+  });
+});
