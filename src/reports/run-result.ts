@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { findingSchema, shellDeniedCode } from "../core/finding";
 import { isInconclusiveCode } from "../core/inconclusive-codes";
+import { nextStepSchema } from "../core/next-step";
 import { plannedStepSchema } from "../core/planned-step";
 import { oldFieldsOf, oldFieldsSchema } from "./old-fields";
 import { outdatedSchema } from "./outdated";
@@ -71,6 +72,9 @@ export const runResultSchema = z.object({
   blockers: z.array(blockerSchema).readonly().describe("What was refused, and why."),
   deferredRisks: deferredRisksSchema,
   accepted: acceptedSchema.describe("Every risk that was accepted during the run. Absent if there is none."),
+  next: nextStepSchema
+    .optional()
+    .describe("For doctor, preview and up: the one step to take first. Absent if none is needed or known."),
   outdated: outdatedSchema,
   plan: z.array(plannedStepSchema).readonly().describe("The steps that would run next, in order."),
   steps: z

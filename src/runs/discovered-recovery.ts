@@ -1,7 +1,7 @@
 // Checks the recoverability of a cluster that has no declaration yet, with the declaration that `init` would write.
 
 import type { DiscoveredControlPlane } from "../control-plane/converge/discover";
-import { withLivePods } from "../control-plane/doctor/findings";
+import { withLivePods } from "../control-plane/doctor/live-plan";
 import { checkRecoveryOnce } from "../control-plane/plan/planner";
 import { noHistory } from "../control-plane/plan/propose/etcd";
 import { type RecoveryCheck, recoveryNotChecked, recoveryStatus } from "../control-plane/plan/recoverability";

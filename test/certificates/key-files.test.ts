@@ -14,7 +14,7 @@ import { planCertificates } from "../../src/control-plane/plan/certificates";
 import { noteUnusedFileConsents } from "../../src/control-plane/plan/changes/file-changes";
 import { planKeyFiles } from "../../src/control-plane/plan/keys/files";
 import { renderStep } from "../../src/control-plane/text/step-command";
-import { BackupKeySearch } from "../../src/provider/control-plane/backup-keys";
+import { BackupKeySearch } from "../../src/runs/open/backup-keys";
 import { readBackupCopy } from "../../src/runs/open/key-copies";
 import { chooseBackup } from "../../src/runs/restore/pki-source";
 import { observeNode } from "../../src/simulator";

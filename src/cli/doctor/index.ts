@@ -6,20 +6,24 @@ import type { Command } from "commander";
 import { stringify } from "yaml";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
 import { recoveryStatus, withoutRepeatedNotes } from "../../control-plane/plan/recoverability";
+import { type Audience, allWorded, worded } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
+import { commandWords } from "../../core/next-action";
+import { chooseNextStep } from "../../core/next-step";
 import { printable } from "../../core/printable";
+import { quoteWord } from "../../core/quote";
 import { toTypeScript } from "../../core/settings-text";
 import { findUnsupportedNodes, withUnsupportedNodes } from "../../nodes/distribution";
 import type { NodeObservation } from "../../nodes/observation";
-import { adviceFor, hasHandWrittenProgram } from "../../project/hand-written";
+import { hasHandWrittenProgram } from "../../project/hand-written";
 import { oldestBackup } from "../../reports/run-record";
 import type { RunResult } from "../../reports/run-result";
-import { renderResultBody, renderVerdict } from "../../reports/text/result-text";
-import { exitCodes } from "../../reports/text/verdict";
+import { renderNextStep, renderResultBody, renderVerdict } from "../../reports/text/result-text";
 import { examineClusters } from "../../runs/doctor/clusters";
 import type { NamedDeployment } from "../../runs/doctor/deployment";
+import type { RestoreOffer } from "../../runs/doctor/restore-offers";
 import { type DeploymentDiagnosis, doctorResult } from "../../runs/doctor/result";
 import { startObservingBackups } from "../../runs/state/newest-backup";
 import { type CommandContext, commandName, locate, renderResult, runCommand, screenOf, withLocation } from "../context";
@@ -30,7 +34,6 @@ import { type ProbeTimeoutOptions, probeTimeoutOption } from "../options/probe-t
 import { writeControls } from "../screen";
 import { WaitingIndicator } from "../waiting-indicator";
 import { type DoctorNodeOptions, type NodesToExamine, nodeArguments, nodesToExamine } from "./nodes";
-import { adviceWithoutProject, howToRestore, restoreCommandOf } from "./restore-text";
 
 interface DoctorOptions extends DoctorNodeOptions, ProbeTimeoutOptions {
   readonly json?: boolean;
@@ -74,25 +77,17 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   const location = locate(context, options);
   const examined = await nodesToExamine(context, options, location);
   if (Object.keys(examined.nodes.nodes).length > 0) refuseFoundationOptions(options);
-  const {
-    result: found,
-    observations,
-    declarable,
-    offers,
-  } = await diagnose(
-    { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout) },
+  const nodes = nodeArguments(options, examined.nodes);
+  const audience: Audience = examined.isOfStack
+    ? { isHandWritten: hasHandWrittenProgram(location) }
+    : { nodeOptions: nodes };
+  const { result, observations, declarable, offers } = await diagnose(
+    { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout), audience },
     new WaitingIndicator(context.stderr),
     options.preflight === true
       ? (require("../../runs/doctor/preflight") as typeof import("../../runs/doctor/preflight"))
       : undefined,
   );
-  const nodes = nodeArguments(options, examined.nodes);
-  const result = {
-    ...found,
-    findings: examined.isOfStack
-      ? adviceFor(location, found.findings)
-      : adviceWithoutProject(found.findings, offers, nodes),
-  };
   writeOutputFiles(context, options, result, observations);
   const quorate = commandName(context.env);
   const { restoreNote = "" } = examined;
@@ -106,17 +101,15 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     return result.exitCode;
   }
   const screen = screenOf(context);
-  const namesPreview = result.findings.some(({ nextStep }) => nextStep?.toString().includes("`quorate preview`"));
-  const offersRepair = examined.isOfStack && result.exitCode === exitCodes.findings && !namesPreview;
   const lines = [
     ...renderResultBody(result, screen),
     ...(result.details?.recoverability === "recoverable"
       ? ["No obstacle to a repair or a restore of etcd was found.\n"]
       : []),
     ...howToRestore(offers, quorate, nodes).map(printable),
-    ...(offers.length > 0 ? [] : howToDeclare(declarable, examined.isOfStack && hasHandWrittenProgram(location))),
+    ...(offers.length > 0 ? [] : howToDeclare(declarable, audience.isHandWritten === true)),
     // The note overrides the advice above, so it comes last.
-    ...(restoreNote === "" ? (offersRepair ? [howToRepair] : []) : [restoreNote]),
+    ...(restoreNote === "" ? renderNextStep(result, screen) : [restoreNote]),
     ...renderVerdict(result, screen),
   ];
   writeControls(context.stdout, `${lines.join("\n")}\n`);
@@ -125,11 +118,11 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
 
 /** Observes and diagnoses the nodes. `declarable` is the config that a stack would need to repair their etcd. */
 export async function diagnose(
-  examined: NodesToExamine,
+  examined: NodesToExamine & { readonly audience?: Audience },
   sign?: WaitingIndicator,
   preflight?: typeof import("../../runs/doctor/preflight"),
 ) {
-  const { nodes, backups, deployment, compare } = examined;
+  const { nodes, backups, deployment, compare, audience, restoreNote = "" } = examined;
   const startedAt = Date.now();
   const backupObservers = backups.map((declared) => startObservingBackups(declared, process.env));
   const wish = { withClues: true, ...preflight?.preflightSections() };
@@ -154,8 +147,18 @@ export async function diagnose(
   const declarable = isSupported && etcd !== undefined ? { "quorate:etcd": etcd } : undefined;
   const details = knownFields({ declarable, recoverability: recovery && recoveryStatus(recovery) });
   const seconds = (Date.now() - startedAt) / 1000;
+  const plans = isSupported ? clusters.map(({ planned }) => planned) : [];
+  const next = chooseNextStep({
+    blockers: plans.flatMap(({ blockers }) => blockers),
+    findings,
+    repair: plans.find(({ repair }) => repair !== undefined)?.repair,
+    hasUnfinishedRestore: restoreNote !== "",
+  });
+  const summary = doctorResult(observations, findings, seen, nodes.manifestDirectory, compare?.(observations));
   const result = {
-    ...doctorResult(observations, findings, seen, nodes.manifestDirectory, compare?.(observations)),
+    ...summary,
+    findings: allWorded(summary.findings, audience),
+    ...(next && { next: worded(next, audience) }),
     seconds,
     ...knownFields({ backup: oldestBackup(stored) }),
     ...(Object.keys(details).length > 0 && { details }),
@@ -163,9 +166,6 @@ export async function diagnose(
   const offers = isSupported ? clusters.flatMap((cluster) => cluster.offers ?? []) : [];
   return { result, observations, declarable, offers };
 }
-
-const howToRepair =
-  "Run `quorate preview` to see which of these problems `quorate up` can repair and which need manual action.\n";
 
 /** Writes the report and the bundle, if requested. Their code is loaded on demand. */
 function writeOutputFiles(
@@ -202,6 +202,20 @@ async function checkDeployment(
   const { diagnoseBoshDeployment } =
     require("../../runs/doctor/deployment") as typeof import("../../runs/doctor/deployment");
   return diagnoseBoshDeployment(deployment, nodes, new Set(ailing));
+}
+
+/** `nodes` are the node options that `doctor` was given. */
+function restoreCommandOf({ action }: RestoreOffer, quorate: string, nodes: string): string {
+  return [quorate, ...commandWords(action).map(quoteWord), nodes].join(" ");
+}
+
+function howToRestore(offers: readonly RestoreOffer[], quorate: string, nodes: string): readonly string[] {
+  if (offers.length === 0) return [];
+  return [
+    "To restore etcd without a project, run the first command that applies. It shows its plan and asks before it changes anything.",
+    ...offers.flatMap((offer) => [`  ${offer.title}:`, `    ${restoreCommandOf(offer, quorate, nodes)}`]),
+    "",
+  ];
 }
 
 /** Returns the lines that show the user which etcd config to add. A stack can only repair members that it declares. */

@@ -7,6 +7,7 @@ import { commandLineText, logExchange, sizeText } from "../../adapters/verbose-l
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
 import { type ControlPlaneWithRoles, rolesOf } from "../../control-plane/discover/roles";
 import { noHistory } from "../../control-plane/plan/propose/etcd";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { isJsonObject, type JsonObject, mapValues, objectsAt, parsedJson, textAt } from "../../core/json";
 import { quoteWord } from "../../core/quote";
@@ -164,7 +165,7 @@ export function nodesOfStack(
     };
   }
   throw inputError(`no nodes found in stack ${stack.name}`, {
-    hint: "run `quorate preview` to check its declaration, or specify the nodes with --node",
+    hint: advice`run ${quorate("preview")} to check its declaration, or specify the nodes with --node`,
   });
 }
 

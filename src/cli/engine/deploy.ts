@@ -1,6 +1,7 @@
 // Runs a preview or a deployment with the stack's engine, prints its progress and its result, and records it in the history.
 
 import { resolve } from "node:path";
+import { type Advice, advice, doing, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { stepKey } from "../../core/planned-step";
@@ -9,9 +10,10 @@ import type { DeploymentKind } from "../../engine/events";
 import { findStack } from "../../engine/stack";
 import type { RunResult } from "../../reports/run-result";
 import { resultOfRun } from "../../reports/text/result-of-run";
-import { renderResultBody, renderVerdict } from "../../reports/text/result-text";
+import { renderNextStep, renderResultBody, renderVerdict } from "../../reports/text/result-text";
 import type { UpRun } from "../../reports/up-run";
 import type { RunRequest } from "../../runs/record/recorder";
+import { pendingRestoreNote } from "../../stack/pending-restore";
 import { runSaver, saveIntervalMs } from "../../stack/run-history";
 import type { RunOptions, RunSummary, StackEngine } from "../../stack/stack-engine";
 import { type CommandContext, commandName, type LocationOptions, locate, screenOf } from "../context";
@@ -115,7 +117,18 @@ async function runAndPrint(
   const { hasChanges } = deployment;
   const expectsNoChanges = options.expectNoChanges === true;
   const forgets = run.kind === "destroy" || run.previewOf === "destroy";
-  const usual = resultOfRun({ command: run.kind, run: log.read(deployment), hasChanges, expectsNoChanges, forgets });
+  // A preview that an update follows has no next step of its own.
+  const isLastOutput =
+    run.keepsPlugin !== true && (run.previewOf ?? run.kind) === "up" && options.restore === undefined;
+  const usual = resultOfRun({
+    command: run.kind,
+    run: log.read(deployment),
+    hasChanges,
+    expectsNoChanges,
+    forgets,
+    repair: isPreview && isLastOutput ? upAdvice(options) : undefined,
+    hasUnfinishedRestore: isLastOutput && pendingRestoreNote(findStack(location)) !== "",
+  });
   const result = isPreview ? (options.adjustPreview?.(usual) ?? usual) : usual;
   rejectUnknownNodes(options.node ?? [], result);
   if (isText) {
@@ -125,6 +138,7 @@ async function runAndPrint(
       "",
       ...renderResultBody(isPreview ? result : withoutPreviewed(result, before), screen),
       ...diff,
+      ...(isLastOutput || !deployment.succeeded ? renderNextStep(result, screen) : []),
       ...renderVerdict(result, screen),
     ];
     writeControls(context.stdout, `${lines.join("\n")}\n`);
@@ -135,6 +149,18 @@ async function runAndPrint(
     result,
     pulumiFields: () => fields?.read(findStack(location), deployment),
   };
+}
+
+/** Advises the `up` that runs the previewed plan. */
+function upAdvice({ stack, node = [], target = [], accept = [] }: DeployOptions): Advice {
+  const given = {
+    "--stack": stack === undefined ? [] : [stack],
+    "--node": node,
+    "--target": target,
+    "--accept": accept,
+  };
+  const flags = Object.entries(given).flatMap(([flag, values]) => values.flatMap((value) => [flag, value]));
+  return doing({ kind: "up" }, advice`run ${quorate("up", ...flags)}`);
 }
 
 /** Rejects unknown --node names. Otherwise the run would repair nothing and not say why. @throws RecoveryError "input" */

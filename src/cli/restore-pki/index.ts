@@ -59,6 +59,7 @@ export function register(program: Command, context: CommandContext): void {
       "if the node has generated new CAs: archive them and restore the CAs from the backup; `quorate up` then reissues the other certificates",
     )
     .option("--ssh-config <file>", "ssh config file to use instead of your own")
+    .option("-y, --yes", "has no effect, because this command asks no question")
     .option("--preview-only", "print the commands that would run on the node, and change nothing")
     .addOption(new OldSpelling("--dry-run", "--preview-only"))
     .addHelpText(

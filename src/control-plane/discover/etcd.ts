@@ -1,5 +1,6 @@
 // Discovers an undeclared etcd. The first query uses each node's effective settings, and the responses complete the declaration.
 
+import { advice, bareKey } from "../../core/advice";
 import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { plainMessages } from "../../core/mistake";
@@ -90,7 +91,7 @@ export function discoverEtcd(
     return {
       kind: "unclear",
       reason,
-      nextStep: "declare quorate:etcd by hand, with the control plane's unit as runner.unit",
+      nextStep: advice`declare ${bareKey("etcd")} by hand, with the control plane's unit as runner.unit`,
     };
   }
   const selfSigned = found.installed.find(needsSelfSignedTls);
@@ -115,7 +116,7 @@ export function discoverEtcd(
   if (error !== undefined) {
     const [issue] = error.issues;
     const reason = `${issue?.path.join(".")} ${issue?.message}`;
-    return { kind: "unclear", reason, nextStep: "declare quorate:etcd by hand" };
+    return { kind: "unclear", reason, nextStep: advice`declare ${bareKey("etcd")} by hand` };
   }
   return { kind: "seen", etcd };
 }

@@ -1,5 +1,6 @@
 // Recognizes a control plane whose etcd runs on other hosts, from the API servers' --etcd-servers.
 
+import { advice, quorate } from "../../core/advice";
 import { type Finding, note } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
 import { hostOfUrl, isLoopbackHost, isSameHost, withBrackets } from "../../core/url";
@@ -65,7 +66,7 @@ export function findMissingEtcdHosts(known: Nodes, observations: readonly NodeOb
     "etcd",
     `the API server uses an external etcd, and the nodes do not include ${missing.join(", ")}`,
     {
-      nextStep: `add every etcd host to \`quorate doctor\`, \`init\` or \`capture --force\`: ${options}`,
+      nextStep: advice`add every etcd host to ${quorate("doctor")}, \`init\` or \`capture --force\`: ${options}`,
     },
   );
 }

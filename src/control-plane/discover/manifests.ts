@@ -1,6 +1,7 @@
 // Declares the Pods of a broken cluster, in which no manifest is known to work. Each node keeps its own manifests, so that a fault cannot
 // spread. Only a control-plane Pod that a node has lost is taken from another node.
 
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { type JsonObject, mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
@@ -53,14 +54,14 @@ export function captureAsFound(
   // guard: adopt-unread-manifests
   if (unread !== undefined)
     throw inputError(`could not read the manifests of ${unread.node}`, {
-      hint: "run `quorate doctor` to see why, then run the command again",
+      hint: advice`run ${quorate("doctor")} to see why, then run the command again`,
     });
   const lost = findLostPods(controlPlane, observations);
   const nowhere = [...new Set(lost.filter(({ from }) => from === undefined).map(({ pod }) => pod))];
   // guard: adopt-without-manifests
   if (nowhere.length > 0)
     throw inputError(`no node has a valid manifest for ${nowhere.join(", ")}`, {
-      hint: `move the manifests back to ${controlPlane.manifestDirectory}, or restore a backup that has them with \`quorate restore --store DIR\`; to resume an interrupted restore, repeat its command on the same machine`,
+      hint: advice`move the manifests back to ${controlPlane.manifestDirectory}, or restore a backup that has them with ${quorate("restore", "--store", "DIR")}; to resume an interrupted restore, repeat its command on the same machine`,
     });
   const pods = mapValues(controlPlane.nodes, (_, node): Readonly<Record<string, JsonObject>> => {
     const own = observedNode(observations, node);

@@ -1,5 +1,6 @@
 // Works out which etcd member is on which node, from the member list or else from the nodes' settings and write-ahead logs.
 
+import { advice, bareKey } from "../../core/advice";
 import { mapValues } from "../../core/json";
 import { hostOfUrl, includesUrl, isLoopbackHost, isSameHost, withHost } from "../../core/url";
 import type { EtcdDeclaration, EtcdDeclarationInput } from "../../etcd/declaration";
@@ -234,7 +235,11 @@ function byDefinitions({ views, installed }: Site, asked: EtcdDeclaration): Seen
     etcd.members.kind === "failed" ? [`${node}: ${etcd.members.message}`] : [],
   );
   const reason = `could not read the member list from any member (${failures.join("; ")})`;
-  return { kind: "unclear", reason, nextStep: "declare quorate:etcd by hand, with each member's name and URLs" };
+  return {
+    kind: "unclear",
+    reason,
+    nextStep: advice`declare ${bareKey("etcd")} by hand, with each member's name and URLs`,
+  };
 }
 
 /** Guesses the client URL of a member that has not published one: like another member's, or else at etcd's default port. */

@@ -1,9 +1,10 @@
 // Finds the root causes of faults, for `quorate doctor` and previews.
 
 import { findCauses } from "../../causes";
+import type { Advice } from "../../core/advice";
 import { type Finding, shellDeniedCode } from "../../core/finding";
-import { withoutPreviewAdvice } from "../../core/finding-text";
 import { isInconclusiveCode } from "../../core/inconclusive-codes";
+import { knownFields } from "../../core/known-fields";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
@@ -11,18 +12,23 @@ import type { ControlPlaneDeclaration } from "../declaration";
 import type { ControlPlaneWithRoles } from "../discover/roles";
 import { followsFromReplacedCa, groupUnderReplacedCas, isReplacement } from "../plan/certificates/replaced-ca-findings";
 import { withoutResetEffects } from "../plan/machines/reset-node";
+import { withoutSymptomRemedies } from "../plan/report/remedies";
+import { isWait } from "../step";
 import { findFaults } from "./findings";
-import { isOutdated, isRepaired, isRewritten } from "./repaired-causes";
+import { planLive } from "./live-plan";
+import { isOutdated, isRepaired, isRewritten, runUp, withRepairAdvice } from "./repaired-causes";
 
 interface DiagnosisOptions {
   /** The next step for a broken etcd member. */
-  readonly etcdNextStep?: string | undefined;
+  readonly etcdNextStep?: Advice | undefined;
   readonly history?: EtcdHistory | undefined;
   /** Selects the symptoms that count as a fault of their component. Default: all. */
   readonly counts?: (symptom: Finding) => boolean;
 }
 
 interface Diagnosis {
+  /** The plan with the nodes' own manifests. */
+  readonly livePlan: Plan;
   /** All faults found on the nodes, before root-cause analysis. */
   readonly symptoms: readonly Finding[];
   /** The causes, each with the symptoms that it explains. They are followed by the symptoms that pass `counts` and have no known cause. */
@@ -35,11 +41,36 @@ export function diagnoseNodes(
   observations: readonly NodeObservation[],
   { etcdNextStep, history, counts = () => true }: DiagnosisOptions = {},
 ): Diagnosis {
-  const symptoms = findFaults(controlPlane, observations, etcdNextStep, history);
+  const livePlan = planLive(controlPlane, observations, history);
+  const symptoms = findFaults(controlPlane, observations, etcdNextStep, history, livePlan);
   const findings = groupUnderReplacedCas(
     findCauses(observations, symptoms.filter(counts), controlPlane.manifestDirectory, controlPlane.etcd),
   );
-  return { symptoms, findings: withoutResetEffects(foldUnderReplacedCa(findings), observations) };
+  return { livePlan, symptoms, findings: withoutResetEffects(foldUnderReplacedCa(findings), observations) };
+}
+
+/** Gives doctor's findings the codes and the advice that a preview has. `declaredPlan` is the plan of `up`, if there is a stack. */
+export function withPlanAdvice(
+  findings: readonly Finding[],
+  observations: readonly NodeObservation[],
+  livePlan: Plan,
+  declaredPlan?: Plan,
+): readonly Finding[] {
+  const plan = declaredPlan ?? livePlan;
+  const advise = (finding: Finding): Finding => {
+    const { kind, where, cause } = finding;
+    const refusalsIn = ({ blockers }: Plan) => blockers.filter((own) => own.reason === kind && own.where === where);
+    if (finding.code !== undefined || refusalsIn(livePlan).length === 0) return finding;
+    const { nextActions: _nextActions, ...coded } = { ...finding, code: kind };
+    const refusals = refusalsIn(plan);
+    const refusal = refusals.find(({ message }) => message === cause) ?? refusals[0];
+    if (refusal !== undefined)
+      return { ...coded, nextStep: refusal.nextStep, ...knownFields({ nextActions: refusal.nextActions }) };
+    const isPlanned = plan.steps.some((step) => step.node === where && !isWait(step));
+    return isPlanned ? { ...coded, nextStep: runUp } : { ...finding, code: kind };
+  };
+  const repaired = declaredPlan === undefined ? findings : withRepairAdvice(findings, declaredPlan, observations);
+  return withoutSymptomRemedies(repaired.map(advise), plan.blockers);
 }
 
 /** A replaced CA explains the node's rejected certificates, and those that a running pod lost with the old directory. */
@@ -90,6 +121,5 @@ export function causesOutsidePlan(
       return (
         node === undefined || !(isRewritten(cause, plan) || isRepaired(cause, plan, node) || isOutdated(cause, node))
       );
-    })
-    .map(withoutPreviewAdvice);
+    });
 }

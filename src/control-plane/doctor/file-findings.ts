@@ -1,5 +1,6 @@
 // Reports the drift of declared files for `quorate doctor`.
 
+import { type Advice, advice, quorate } from "../../core/advice";
 import { type Finding, fault } from "../../core/finding";
 import { mentionsFile } from "../../core/finding-text";
 import { describeFileDrift, type FileDrift } from "../../nodes/files/drift";
@@ -42,7 +43,7 @@ export function findFileFaults(
       const isDamaged = node !== undefined && describeDamage(node, drift.path) !== undefined;
       const isNamed = causes
         .filter(({ where, severity }) => severity === "fault" && where === drift.node)
-        .some(({ path, cause }) => path === drift.path || (isDamaged && mentionsFile(cause, drift.path)));
+        .some(({ path, evidence = "" }) => path === drift.path || (isDamaged && mentionsFile(evidence, drift.path)));
       if (isNamed) return [];
       const keys = drift.kind === "file-differs" ? drift.changes.slice(0, 5).map(({ path }) => path) : [];
       const isHarmful = drift.kind === "file-differs" && drift.changes.some(isMembershipChange);
@@ -66,8 +67,8 @@ function brokenServerFaults(observations: readonly NodeObservation[]): readonly 
 }
 
 /** `capture --update` takes in neither damage nor a changed owner or mode. */
-function nextStepFor({ kind }: FileDrift, isDamaged: boolean): string {
-  if (kind === "file-pending") return "run `quorate up`";
-  if (isDamaged || kind === "file-attributes") return "run `quorate preview` to see the repair plan";
-  return "run `quorate preview` to see the difference and its repair; to keep the change, run `quorate capture --update`";
+function nextStepFor({ kind }: FileDrift, isDamaged: boolean): Advice {
+  if (kind === "file-pending") return advice`run ${quorate("up")}`;
+  if (isDamaged || kind === "file-attributes") return advice`run ${quorate("preview")} to see the repair plan`;
+  return advice`run ${quorate("preview")} to see the difference and its repair; to keep the change, run ${quorate("capture", "--update")}`;
 }

@@ -1,41 +1,32 @@
 // Finds the faults on nodes when there is no declaration. Each node's own manifests stand in for the declaration. A component that is
 // not running, an unreadable manifest and a stray file each become a finding.
 
+import { type Advice, advice, quorate } from "../../core/advice";
 import { type Finding, fault, note, shellDeniedCode } from "../../core/finding";
 import { isInconclusiveCode } from "../../core/inconclusive-codes";
-import { type JsonObject, mapValues } from "../../core/json";
+import type { JsonObject } from "../../core/json";
 import { quoteWord } from "../../core/quote";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { timeFaults } from "../../etcd/plan/assess/certificates";
 import { forcesNewClusterKind } from "../../etcd/plan/assess/unsafe-start";
-import { podNameOf } from "../../etcd/runners";
 import { isKubelet } from "../../nodes/declaration";
 import { describeUnreadable, podUnprobedKind } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd/pod";
 import { managers } from "../../nodes/managers";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
-import { canonicalPod } from "../../nodes/plan/canonical-pod";
 import { diffLoadBalancers, loadBalancersOn } from "../../nodes/plan/load-balancers";
-import { controlPlaneComponents, podName } from "../../nodes/pod";
+import { controlPlaneComponents } from "../../nodes/pod";
 import { isControlPlaneRole } from "../../nodes/role";
-import { sudoNextStep } from "../../nodes/sudo-failure";
-import { manifestPods } from "../capture/pods";
 import type { Blocker, Drift, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { type ControlPlaneWithRoles, rolesOf } from "../discover/roles";
-import { withDeclaredServer } from "../plan/certificates/declared-credentials";
 import { isAboutReplacedCa } from "../plan/certificates/replaced-cas";
 import { isReset, resetFinding } from "../plan/machines/reset-node";
-import { planControlPlane } from "../plan/propose/control-plane";
-import { mergeBlockers, unsafeStartBlockers } from "../plan/propose/unsafe-starts";
-import { reportDeniedShells } from "../plan/report/denied-shells";
 import { driftFinding } from "../plan/report/drift-finding";
-import { reportSudoFailures } from "../plan/report/sudo-failures";
-import { reportInconclusive } from "../plan/report/timeouts";
+import { planLive, podsOn, withLivePods } from "./live-plan";
 
-const declareFirst =
-  "run `quorate init` to create a project for this cluster, then run `quorate preview` in it to see the repair plan";
+const declareFirst = advice`run ${quorate("init")} to create a project for this cluster, then run ${quorate("preview")} in it to see the repair plan`;
 
 /** Returns all faults on the nodes, sorted by node. `etcdNextStep` is the next step for a broken etcd member. */
 export function findFaults(
@@ -43,11 +34,10 @@ export function findFaults(
   observations: readonly NodeObservation[],
   etcdNextStep = declareFirst,
   history?: EtcdHistory,
+  plan: Plan = planLive(controlPlane, observations, history),
 ): readonly Finding[] {
   const declared = withLivePods(controlPlane, observations);
   const { nodes } = declared;
-  const timed = reportInconclusive(planControlPlane(declared, observations, history), declared, observations);
-  const plan = reportDeniedShells(reportSudoFailures(timed, observations), observations);
   const observed = observations.filter((observation) => observation.kind === "observed");
   const notes = plan.notes
     .filter(({ kind, nextStep }) => nextStep !== undefined && kind !== forcesNewClusterKind)
@@ -55,14 +45,8 @@ export function findFaults(
     .filter(({ kind }) => history !== undefined || kind !== unrecordedRevisionKind)
     .map((finding) => ({ ...finding, about: "host" }));
   const loadBalancers = observed.flatMap((node) => diffLoadBalancers(node, controlPlane.containerStartTimeoutSeconds));
-  // Doctor runs no step, so it also reports the settings that the plan would correct.
-  const blockers = mergeBlockers(plan.blockers, unsafeStartBlockers(declared, observations)).filter(
-    // This plan knows only the pods on the nodes.
-    ({ reason, where }) => reason !== "etcd-pod-undeclared" || !declaresEtcdPod(controlPlane, where),
-  );
   const findings = [
-    // `findFileFaults` reports the files. They are no symptom, because their readers may still work.
-    ...blockers.filter(({ reason }) => !reason.startsWith("file-")).map(blockerFinding),
+    ...plan.blockers.map(blockerFinding),
     ...lostQuorum(plan, etcdNextStep),
     ...observed.flatMap(unreadableFiles),
     ...missingPods(controlPlane, observations),
@@ -84,8 +68,7 @@ export function findFaults(
         "no control plane found on this machine: it has no manifests, no kubelet and no etcd data",
         {
           about: "host",
-          nextStep:
-            "specify a control-plane node; if this node was reinstalled, run `quorate preview` in its stack to see the recovery plan",
+          nextStep: advice`specify a control-plane node; if this node was reinstalled, run ${quorate("preview")} in its stack to see the recovery plan`,
         },
       ),
     ),
@@ -94,33 +77,11 @@ export function findFaults(
   return reported.sort((a, b) => (a.where < b.where ? -1 : a.where > b.where ? 1 : 0));
 }
 
-/** Declares the manifests that are on the nodes. */
-export function withLivePods(
-  controlPlane: ControlPlaneWithRoles,
-  observations: readonly NodeObservation[],
-): ControlPlaneWithRoles {
-  const nodes = mapValues(controlPlane.nodes, (node, name) => ({
-    ...withDeclaredServer(node),
-    staticPods: podsOn(name, observations),
-  }));
-  return { ...controlPlane, nodes };
-}
-
-function declaresEtcdPod({ nodes, etcd }: ControlPlaneWithRoles, node: string): boolean {
-  const name = etcd && podNameOf(etcd.runner);
-  return name !== undefined && nodes[node]?.staticPods[name] !== undefined;
-}
-
 function blockerFinding(blocker: Blocker): Finding {
-  const { reason, where, message } = blocker;
-  // The usual advice promises that the stack keeps the node's last known state. Leave that out, because `quorate doctor` has no stack.
-  const nextStep =
-    reason === "node-unreachable" && blocker.nextStep !== sudoNextStep
-      ? "check the machine, the network and your own ssh settings, then retry"
-      : blocker.nextStep;
+  const { reason, where, message, nextStep, nextActions } = blocker;
   if (reason === shellDeniedCode) return note(reason, where, message, { about: "etcd", code: reason, nextStep });
   const code = isInconclusiveCode(reason) ? reason : undefined;
-  return fault(reason, where, message, { about: componentOf(blocker), code, nextStep });
+  return fault(reason, where, message, { about: componentOf(blocker), code, nextStep, nextActions });
 }
 
 function componentOf({ reason, section }: Blocker): string {
@@ -131,7 +92,7 @@ function componentOf({ reason, section }: Blocker): string {
 }
 
 /** Reports a lost quorum if no blocker already does. That happens, for example, when a restore is declared. */
-function lostQuorum({ etcd, blockers }: Plan, nextStep: string): readonly Finding[] {
+function lostQuorum({ etcd, blockers }: Plan, nextStep: Advice): readonly Finding[] {
   const state = etcd?.assessment.clusterState;
   const node = etcd?.assessment.members[0]?.node;
   if (state?.kind !== "quorum-lost" || state.canBeStarted || node === undefined) return [];
@@ -151,7 +112,7 @@ function isCoveredByMemberDrift(
   return hasMember && pod !== undefined && isEtcdPod(pod);
 }
 
-function driftFault(drift: Drift, declared: ControlPlaneDeclaration, etcdNextStep: string): readonly Finding[] {
+function driftFault(drift: Drift, declared: ControlPlaneDeclaration, etcdNextStep: Advice): readonly Finding[] {
   const nextStep = nextStepFor(drift, declared, etcdNextStep);
   if (nextStep === undefined) return [];
   const finding = { ...driftFinding(drift), nextStep };
@@ -160,7 +121,7 @@ function driftFault(drift: Drift, declared: ControlPlaneDeclaration, etcdNextSte
 }
 
 /** Returns what to do about a drift by hand, or undefined if doctor does not report it. */
-function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextStep: string): string | undefined {
+function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextStep: Advice): Advice | undefined {
   switch (drift.kind) {
     case "manifest-stray":
       return "move it out of the manifest directory";
@@ -178,10 +139,11 @@ function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextS
       return "read the kubelet's log: `journalctl -u kubelet`";
     case "api-check-failed":
     case "credentials-not-loaded":
-      return "run `quorate doctor` again in a minute; if the check still fails, read the component's log on the node";
+      return advice`run ${quorate("doctor")} again in a minute; if the check still fails, read the component's log on the node`;
     case "certificate":
-      if (nodes[drift.node]?.files?.[drift.path] !== undefined) return "run `quorate preview` to see the repair plan";
-      return "renew the certificate; `quorate up` renews it if certificates are declared";
+      if (nodes[drift.node]?.files?.[drift.path] !== undefined)
+        return advice`run ${quorate("preview")} to see the repair plan`;
+      return advice`renew the certificate; ${quorate("up")} renews it if certificates are declared`;
     case "etcd-member":
     case "etcd-stray-member":
     case "etcd-peer-url":
@@ -192,12 +154,6 @@ function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextS
       // reported with its member.
       return undefined;
   }
-}
-
-function podsOn(name: string, observations: readonly NodeObservation[]) {
-  const node = observedNode(observations, name);
-  const pods = node === undefined ? [] : manifestPods(node);
-  return Object.fromEntries(pods.map((pod) => [podName(pod), canonicalPod(pod)]));
 }
 
 /** Checks whether the node is confirmed to have no manifests, no kubelet and no etcd data. False if any of these could not be read. */

@@ -1,16 +1,26 @@
 // Decides whether a cause needs the operator: `up` may repair it, or it may have been fixed since it was logged.
 
 import { causes } from "../../causes";
+import { nodeFacts } from "../../causes/node-facts";
+import { advice, commandFor } from "../../core/advice";
 import type { Finding } from "../../core/finding";
-import { mentionsFile } from "../../core/finding-text";
 import { componentOfService } from "../../nodes/declaration";
 import { isManifestDrift } from "../../nodes/drift";
 import { type FileDrift, isFileDrift } from "../../nodes/files/drift";
 import { loadBalancerUnits } from "../../nodes/files/known-readers";
-import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
+import {
+  containersOf,
+  type NodeObservation,
+  type ObservedNode,
+  observedNode,
+  seen,
+  valueIn,
+} from "../../nodes/observation";
 import type { Drift, Plan } from "../control-plane-plan";
 import { findDisposableFile } from "../plan/causes/kubelet-repairs";
 import { isAboutPod, isWait, type Step } from "../step";
+
+export const runUp = advice`run ${commandFor({ kind: "up" })}`;
 
 const causeOf = (finding: Finding) => causes.find(({ code }) => code === finding.code);
 
@@ -37,7 +47,7 @@ export function isRepaired(cause: Finding, { drifts, steps }: Plan, node: Observ
   const { where, path, code = "" } = cause;
   const own = drifts.filter((drift) => drift.node === where || drift.kind === "etcd-alarm");
   if (own.some((drift) => drift.kind === "certificate" && drift.path === path)) return true;
-  if (steps.some((step) => archivesCause(step, cause) || replacesKey(step, cause))) return true;
+  if (steps.some((step) => archivesCause(step, cause, node) || replacesKey(step, cause))) return true;
   const endsOldPod = (step: Step) => step.kind === "restartPod" && isAboutPod(step, where, cause.about ?? "");
   if (code === "port-taken" && steps.some(endsOldPod)) return true;
   // A drift alone is no repair: its steps may be held back.
@@ -52,11 +62,16 @@ function replacesKey(step: Step, { where, path }: Finding): boolean {
   return step.certificates.some(({ keyPath }) => keyPath === path);
 }
 
-/** Checks whether the step archives the copy of a manifest that has the fault. */
-function archivesCause(step: Step, { where, about, code, cause, nextStep = "" }: Finding): boolean {
+/** Checks whether a cause is gone once the step has archived its stray manifest. */
+function archivesCause(step: Step, cause: Finding, node: ObservedNode): boolean {
+  const { where, about = "host", path } = cause;
   if (step.kind !== "archiveStrayManifest" || step.node !== where) return false;
-  if (code === "manifest-twice") return step.duplicateOf === about;
-  return step.fileName !== about && mentionsFile(`${cause} ${nextStep}`, step.fileName);
+  const all = valueIn(node.manifests) ?? [];
+  const countWith = (files: typeof all): number => {
+    const facts = nodeFacts({ ...node, manifests: seen(files) }, new Set([about]), step.manifestDirectory);
+    return (causeOf(cause)?.find(facts, []) ?? []).filter((found) => found.about === about).length;
+  };
+  return path === step.fileName || countWith(all.filter(({ fileName }) => fileName !== step.fileName)) < countWith(all);
 }
 
 /** Replaces the manual advice for each fault that the plan repairs, on the nodes where it refuses nothing. */
@@ -83,7 +98,7 @@ export function withRepairAdvice(
     );
     return isRepaired(finding, plan, node) || (hasNewManifest && causeOf(finding)?.isOutsideFiles !== true);
   };
-  return findings.map((finding) => (isEndedByUp(finding) ? { ...finding, nextStep: "run `quorate up`" } : finding));
+  return findings.map((finding) => (isEndedByUp(finding) ? { ...finding, nextStep: runUp, nextActions: [] } : finding));
 }
 
 /** Checks whether a drifted file explains a cause: the cause names the file, or the failing component reads it. */

@@ -30,10 +30,9 @@ import { planControlPlane } from "./propose/control-plane";
 import type { EtcdPlanner } from "./propose/etcd";
 import { withoutRetired } from "./propose/retirement";
 import { checkRecovery, type RecoveryCheck, recoveryNotChecked } from "./recoverability";
-import { reportDeniedShells } from "./report/denied-shells";
 import { withNextActions } from "./report/next-actions";
-import { reportSudoFailures } from "./report/sudo-failures";
-import { reportInconclusive } from "./report/timeouts";
+import { reconcileRemedies } from "./report/remedies";
+import { reportUnobserved } from "./report/unobserved";
 import { withRestoredKeys } from "./restore/keys";
 import type { RestoreInput } from "./restore/request";
 import { RestoreStage } from "./restore/stage";
@@ -115,9 +114,7 @@ export class Planner {
     const passes: readonly Pass[] = [
       // Propose steps.
       () => this.proposeRepairs(observed),
-      (plan) => reportInconclusive(plan, controlPlane, observations),
-      (plan) => reportSudoFailures(plan, observations),
-      (plan) => reportDeniedShells(plan, observations),
+      reportUnobserved,
       (plan) => (facts.mayRestore ? this.restore.apply(plan, this.inputFor(observed)) : plan),
       requestApiChecks,
       // Keep the steps that this run may take.
@@ -126,7 +123,8 @@ export class Planner {
       // Hold the steps that have no reason, or a risk without consent.
       gateThen(applyApprovalRules, withWaitsInScope, (plan) => reportIgnored(plan, controlPlane)),
       // Word the result.
-      (plan) => withNextActions(plan, controlPlane),
+      withNextActions,
+      reconcileRemedies,
       (plan) => this.wordAdvice(plan),
     ];
     const plan = passes.reduce((draft, pass) => pass(draft, facts), emptyPlan);

@@ -1,9 +1,11 @@
 // Lists a plan's findings for display, without duplicates and with causes before their effects.
 
+import { advice, quorate } from "../../core/advice";
 import type { Finding } from "../../core/finding";
 import { type Drift, isRetried, type Plan } from "../control-plane-plan";
 import { isReplacement, replacementFindings } from "../plan/certificates/replaced-ca-findings";
 import { driftFinding } from "../plan/report/drift-finding";
+import { withoutSymptomRemedies } from "../plan/report/remedies";
 
 /** Causes come first: a stopped service explains the pods that depend on it, and a manifest explains its pod. */
 const order: readonly Drift["kind"][] = [
@@ -28,7 +30,7 @@ const order: readonly Drift["kind"][] = [
   "service-not-enabled",
 ];
 
-type Reported = Pick<Plan, "drifts" | "problems" | "notes">;
+type Reported = Pick<Plan, "drifts" | "problems" | "notes"> & Partial<Pick<Plan, "blockers">>;
 
 /** Returns the causes, all differences from the declaration, the other problems and the notes. A cause's symptoms get no advice. */
 export function findingsOf(plan: Reported, causes: readonly Finding[] = []): readonly Finding[] {
@@ -39,7 +41,7 @@ export function findingsOf(plan: Reported, causes: readonly Finding[] = []): rea
     );
     return isExplained ? symptom : finding;
   });
-  return [...causes, ...symptoms];
+  return withoutSymptomRemedies([...causes, ...symptoms], plan.blockers ?? []);
 }
 
 function symptomsOf({ drifts, problems, notes }: Reported): readonly Finding[] {
@@ -49,7 +51,7 @@ function symptomsOf({ drifts, problems, notes }: Reported): readonly Finding[] {
     .sort((a, b) => rank(a) - rank(b))
     .map((drift): Finding => {
       if (drift.kind === "api-check-failed")
-        return { ...driftFinding(drift), nextStep: "run `quorate doctor` to find the cause" };
+        return { ...driftFinding(drift), nextStep: advice`run ${quorate("doctor")} to find the cause` };
       const own = problems.find(({ where, about }) => "pod" in drift && drift.pod === about && drift.node === where);
       const nextStep = own === undefined || isRetried(own) ? {} : { nextStep: manualFixAdvice };
       return { ...driftFinding(drift), ...nextStep };
@@ -66,5 +68,4 @@ function symptomsOf({ drifts, problems, notes }: Reported): readonly Finding[] {
   ];
 }
 
-const manualFixAdvice =
-  "no step changes this pod, because its manifest is in sync; if the problem remains after `quorate up`, check the container's log (`crictl ps -a`, then `crictl logs ID`)";
+const manualFixAdvice = advice`no step changes this pod, because its manifest is in sync; if the problem remains after ${quorate("up")}, check the container's log (\`crictl ps -a\`, then \`crictl logs ID\`)`;

@@ -3,7 +3,7 @@
 import { certificatesDeclarationSchema } from "../../certificates/declaration";
 import { hasNewEncryption } from "../../control-plane/capture/encryption";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
-import { withLivePods } from "../../control-plane/doctor/findings";
+import { withLivePods } from "../../control-plane/doctor/live-plan";
 import { skippingHash } from "../../control-plane/node-access";
 import { planCertificates } from "../../control-plane/plan/certificates";
 import { type JsonObject, objectAt } from "../../core/json";

@@ -4,10 +4,10 @@ import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { Planner, type PlannerOptions } from "../../control-plane/plan/planner";
 import type { NodeObservation } from "../../nodes/observation";
+import { BackupKeySearch } from "../../runs/open/backup-keys";
 import { recordedState, storedSnapshotsOf } from "../../runs/state/etcd-history";
 import type { ResourceContext } from "../resource";
 import { BackupFileComparison } from "./backup-files";
-import { BackupKeySearch } from "./backup-keys";
 
 export function plannerFor(
   controlPlane: ControlPlaneDeclaration,

@@ -1,7 +1,9 @@
 // Builds the result of a `preview` or `up` from the Pulumi engine's events and the run records (the logs that the resources write).
 
+import { worded } from "../../core/advice";
 import { acceptedField } from "../../core/consent/ids";
 import { knownFields } from "../../core/known-fields";
+import { chooseNextStep, type Situation } from "../../core/next-step";
 import { outdatedField } from "../outdated";
 import { isStepFailure, oldestBackup, wholeDirector } from "../run-record";
 import { type ResultPart, type RunResult, runResult } from "../run-result";
@@ -11,7 +13,7 @@ import { acceptedInRun, unusedInRun } from "./up/consents";
 import { isRecorded, type ResourceRun, recordedObservations, resourceRunsOf, stepsOf } from "./up/resources";
 import { type RunOutcome, verdictOf, verdictOfStateRemoval } from "./verdict";
 
-interface CommandRun {
+interface CommandRun extends Pick<Situation, "repair" | "hasUnfinishedRestore"> {
   /** Such as "preview". */
   readonly command: string;
   readonly run: UpRun;
@@ -28,6 +30,8 @@ export function resultOfRun({
   hasChanges,
   expectsNoChanges = false,
   forgets = false,
+  repair,
+  hasUnfinishedRestore,
 }: CommandRun): RunResult {
   const runs = resourceRunsOf(run).filter((resourceRun) => forgets || !isRemoved(resourceRun, run));
   const ends = runs.flatMap(({ entries }) => entries.findLast((entry) => entry.kind === "ended") ?? []);
@@ -88,7 +92,10 @@ export function resultOfRun({
   const deferredRisks = ends.flatMap((end) => end.deferredRisks ?? []);
   const isPlanned =
     command !== "refresh" && !run.isCancelled && run.messages.every(({ severity }) => severity !== "error");
+  const hasRepair = outcome.plan.some(({ changesNode }) => changesNode !== false);
+  const next = chooseNextStep({ blockers, findings, repair: hasRepair ? repair : undefined, hasUnfinishedRestore });
   return runResult({
+    ...(next && { next: worded(next) }),
     command,
     about: run.stack,
     ...verdictOf(outcome),

@@ -1,6 +1,7 @@
 // Renders a result for the terminal: one row per node, then the findings, the blockers, the plan and the verdict (a one-sentence summary).
 
 import { styleText } from "node:util";
+import { adviceText } from "../../core/advice";
 import { acceptedText } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import type { StoredFinding } from "../../core/finding";
@@ -83,6 +84,19 @@ export function renderResultBody(result: RunResult, screen: Screen = {}): readon
 function isUnexplainedFailure({ exitCode, messages, nodes }: RunResult): boolean {
   if (exitCode !== exitCodes.error) return false;
   return messages.some(({ severity }) => severity === "error") || nodes.every(({ health }) => health === "up");
+}
+
+/** Renders the step to take first, unless the body leaves no doubt: it has only this step, or only a plan. */
+export function renderNextStep({ next, findings, blockers }: RunResult, screen: Screen = {}): readonly string[] {
+  if (next === undefined) return [];
+  const text = adviceText(next.nextStep);
+  const advised = [...findings.filter(({ severity }) => severity === "fault"), ...blockers];
+  const shown = advised.flatMap(({ nextStep }) => (nextStep === undefined ? [] : adviceText(nextStep)));
+  if (shown.every((other) => other === text)) return [];
+  const [instruction = "", ...lines] = text.split("\n");
+  const brief = lines.length > 0 && shown.includes(text) ? `${instruction} (see above)` : text;
+  const subject = [next.where, next.code].filter(Boolean).join(", ");
+  return [`Do this first${subject && ` (${subject})`}:`, ...wrapped("  ", brief, screen), ""];
 }
 
 export function renderVerdict({ verdict, exitCode, findings }: RunResult, screen: Screen = {}): readonly string[] {

@@ -6,19 +6,22 @@ import type { DiscoveredEtcd } from "../../control-plane/discover/etcd";
 import { eventsUnit, reportEventsCluster } from "../../control-plane/discover/events-cluster";
 import { type ControlPlaneWithRoles, rolesOf } from "../../control-plane/discover/roles";
 import { discoverInstalledServices, servicesToProbe } from "../../control-plane/discover/services";
-import { diagnoseNodes } from "../../control-plane/doctor/diagnose";
+import { diagnoseNodes, withPlanAdvice } from "../../control-plane/doctor/diagnose";
 import { findFileFaults } from "../../control-plane/doctor/file-findings";
 import { isBare } from "../../control-plane/doctor/findings";
-import { withRepairAdvice } from "../../control-plane/doctor/repaired-causes";
+import { runUp } from "../../control-plane/doctor/repaired-causes";
 import type { ObserveOptions } from "../../control-plane/node-access";
 import { checkRecoveryOnce, planOnce } from "../../control-plane/plan/planner";
 import { withoutRetired } from "../../control-plane/plan/propose/retirement";
 import { type RecoveryCheck, recoveryNotChecked } from "../../control-plane/plan/recoverability";
-import { maskAdvice } from "../../core/advice";
-import { type Finding, fault, note, shellDeniedCode } from "../../core/finding";
+import { withoutSymptomRemedies } from "../../control-plane/plan/report/remedies";
+import { isWait } from "../../control-plane/step";
+import { type Advice, advice, maskAdvice, quorate } from "../../core/advice";
+import { type Finding, fault, hasFault, note, shellDeniedCode } from "../../core/finding";
 import { pendingCode } from "../../core/inconclusive-codes";
 import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
+import type { Situation } from "../../core/next-step";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { findDisagreements } from "../../etcd/disagreements";
 import { answered } from "../../etcd/observation";
@@ -27,6 +30,7 @@ import { isKubelet } from "../../nodes/declaration";
 import { type NodeObservation, observedNode, seen, valueIn } from "../../nodes/observation";
 import type { RecordedControlPlane } from "../../stack/recorded-control-plane";
 import { checkDiscoveredRecovery } from "../discovered-recovery";
+import { BackupKeySearch } from "../open/backup-keys";
 import { nodeObserver, observeUndeclaredNodes, type WaitingSign } from "../open/observer";
 import { findRestoreOffers, type RestoreOffer } from "./restore-offers";
 import { isFault } from "./result";
@@ -52,8 +56,12 @@ export interface ExaminedCluster {
   readonly declarable?: object | undefined;
   /** Only without a stack: the sources from which the cluster can be restored, if it needs that. */
   readonly offers?: readonly RestoreOffer[];
+  /** The refusals and the repair, from which the next step is chosen. */
+  readonly planned: Pick<Situation, "blockers" | "repair">;
   checkRecovery(): RecoveryCheck;
 }
+
+const seeRepairs = advice`run ${quorate("preview")} to see which of these problems ${quorate("up")} can repair`;
 
 export function examineClusters(
   examined: ClusterNodes,
@@ -77,35 +85,39 @@ async function examineDeclared(
   sign?: WaitingSign,
 ): Promise<ExaminedCluster> {
   // doctor judges the manifests and certificates on the nodes by their own rules, and a declared restore is not a fault.
-  const { certificates: _certificates, etcd, ...rest } = controlPlane;
+  const { certificates, etcd, ...rest } = controlPlane;
   const declared = { ...rest, probeTimeoutSeconds, etcd: etcd && { ...etcd, restore: undefined } };
-  const { watched, observed } = await observeDeclared(declared, wish, sign);
+  const { watched, observed } = await observeDeclared({ ...declared, ...knownFields({ certificates }) }, wish, sign);
   const observations = withoutRetired(declared, observed);
-  const history = readHistory();
-  const nextStep = "run `quorate preview` to see the repair plan";
-  const found = findCauses({ ...watched, roles: rolesOf(declared) }, observed, nextStep, history).causes;
-  const hasFiles = Object.values(declared.nodes).some(({ files }) => files !== undefined);
-  const causes =
-    hasFiles && found.some(isFault)
-      ? withRepairAdvice(found, planOnce({ controlPlane, observations: observed, history }), observed)
-      : found;
+  const keys = new BackupKeySearch(controlPlane, process.env);
+  await keys.update(observations);
+  const history = { ...readHistory(), ...keys.found };
+  const nextStep = advice`run ${quorate("preview")} to see the repair plan`;
+  const live = { ...declared, nodes: watched.nodes, roles: rolesOf(declared) };
+  const { livePlan, causes } = findCauses(live, observed, nextStep, history);
+  const files = findFileFaults(declared, observations, causes);
+  const plan = hasFault([...causes, ...files])
+    ? planOnce({ controlPlane, observations: observed, history, audience: "unknown" })
+    : undefined;
+  const { blockers = [], steps = [] } = plan ?? {};
   const isRetired = ({ where }: Finding) => Object.hasOwn(etcd?.retired ?? {}, where);
+  const maskedAdvice = <Item extends Pick<Finding, "nextStep">>(item: Item): Item =>
+    item.nextStep === undefined ? item : { ...item, nextStep: maskAdvice(item.nextStep, mask) };
   const masked = (finding: Finding): Finding => {
-    const { cause, evidence, nextStep } = finding;
-    const texts = knownFields({
-      evidence: evidence && mask(evidence),
-      nextStep: nextStep && maskAdvice(nextStep, mask),
-    });
-    return { ...finding, cause: mask(cause), ...texts };
+    const { cause, evidence } = finding;
+    return { ...maskedAdvice(finding), cause: mask(cause), ...knownFields({ evidence: evidence && mask(evidence) }) };
   };
   return {
     observations,
     manifestDirectory: declared.manifestDirectory,
     hasEtcd: true,
     causes: [
-      ...causes.filter((finding) => !isRetired(finding)),
-      ...findFileFaults(declared, observations, causes).map(masked),
+      ...withPlanAdvice(causes, observed, livePlan, plan)
+        .filter((finding) => !isRetired(finding))
+        .map(maskedAdvice),
+      ...withoutSymptomRemedies(files, blockers).map(masked),
     ],
+    planned: { blockers: blockers.map(maskedAdvice), repair: steps.every(isWait) ? undefined : runUp },
     remarks: [...reportEventsCluster(observations), ...disagreementNotes(declared, observations).map(masked)],
     checkRecovery: () => {
       const check = checkRecoveryOnce({ controlPlane: declared, observations: observed, history });
@@ -159,15 +171,22 @@ async function examineUndeclared(
 ): Promise<ExaminedCluster> {
   const discovered = await observeUndeclaredNodes(nodes, wish, sign);
   const { controlPlane, observations, etcd, events } = discovered;
-  const undeclared = "this stack does not declare etcd; run `quorate preview` to see the setting to add";
+  const undeclared = advice`this stack does not declare etcd; run ${quorate("preview")} to see the setting to add`;
   const offers = isOfStack ? [] : findRestoreOffers(discovered);
   const restoring = offers.length > 0 ? "restore etcd; the complete commands are at the end of this report" : undefined;
-  const { symptoms, causes } = findCauses(controlPlane, observations, isOfStack ? undeclared : restoring, history);
+  const { livePlan, symptoms, causes } = findCauses(
+    controlPlane,
+    observations,
+    isOfStack ? undeclared : restoring,
+    history,
+  );
+  const found = [...causes, ...findFileFaults(controlPlane, observations, causes)];
   return {
     observations,
     manifestDirectory: controlPlane.manifestDirectory,
     hasEtcd: etcd.kind !== "none",
-    causes: [...causes, ...findFileFaults(controlPlane, observations, causes)],
+    causes: withPlanAdvice(found, observations, livePlan),
+    planned: { blockers: livePlan.blockers, repair: isOfStack && found.some(isFault) ? seeRepairs : undefined },
     remarks: [...events, ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd, observations))],
     offers,
     declarable: needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,
@@ -179,15 +198,15 @@ async function examineUndeclared(
 function findCauses(
   controlPlane: ControlPlaneWithRoles,
   observations: readonly NodeObservation[],
-  etcdNextStep: string | undefined,
+  etcdNextStep: Advice | undefined,
   history: EtcdHistory | undefined,
 ) {
   // A check that timed out, is pending or was denied must not be reported as the cause of other faults on its node.
   const isUnobserved = ({ code }: Finding) =>
     code === "observation-timeout" || code === pendingCode || code === shellDeniedCode;
   const counts = (symptom: Finding) => !isUnobserved(symptom);
-  const { symptoms, findings } = diagnoseNodes(controlPlane, observations, { etcdNextStep, history, counts });
-  return { symptoms, causes: [...findings, ...symptoms.filter(isUnobserved)] };
+  const { livePlan, symptoms, findings } = diagnoseNodes(controlPlane, observations, { etcdNextStep, history, counts });
+  return { livePlan, symptoms, causes: [...findings, ...symptoms.filter(isUnobserved)] };
 }
 
 /** Checks whether an etcd member has a fault that is not caused by a file (such as a certificate) or by another component. */

@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import { z } from "zod";
 import { type DirectorInput, directorField } from "../../bosh/director-declaration";
 import { foundationSchema } from "../../bosh/foundation";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { objectAt, textAt } from "../../core/json";
 import type { ResourceState } from "../../engine/resource-state";
@@ -32,7 +33,7 @@ export function declaredDeployment(
   const all = [...foundations, ...deployments];
   const deployment = textAt(all[0]?.value, "deployment");
   if (deployment === undefined) return undefined;
-  const hint = "run `quorate preview`, or name one deployment with --deployment";
+  const hint = advice`run ${quorate("preview")}, or name one deployment with --deployment`;
   if (foundations.length > 1 || deployments.length > 1 || all.some(({ value }) => value.deployment !== deployment))
     throw inputError(`stack ${stack.name} declares several BOSH deployments`, { hint });
   if (all.some(({ unknownPaths }) => unknownPaths.length > 0))

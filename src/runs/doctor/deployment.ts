@@ -7,6 +7,7 @@ import type { DirectorInput } from "../../bosh/director-declaration";
 import type { DiscoveredSettings } from "../../bosh/foundation";
 import { planBoshDeployment } from "../../bosh/plan/deployment";
 import { directorStateFindings } from "../../bosh/plan/director-state";
+import { advice, quorate } from "../../core/advice";
 import { isRecoveryError } from "../../core/errors";
 import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
@@ -111,7 +112,7 @@ function findingsOf(
       where: deployment,
       cause: `the agents were not queried, because ${notListed}`,
       code: "not-observed",
-      nextStep: "check `bosh tasks`, wait until the director is less busy, then run `quorate doctor` again",
+      nextStep: advice`check \`bosh tasks\`, wait until the director is less busy, then run ${quorate("doctor")} again`,
     });
   if (unread.length > 0)
     findings.push({ kind: "director-partly-read", severity: "note", where: deployment, cause: unread.join("; ") });

@@ -1,6 +1,7 @@
 // Reads the stack's current declaration for `quorate doctor`, and compares its manifests with the nodes'.
 
 import { findLiveChanges, findLiveFiles } from "../../control-plane/plan/changes/outdated";
+import { advice, commandFor, quorate } from "../../core/advice";
 import { isRecoveryError } from "../../core/errors";
 import { type Finding, note } from "../../core/finding";
 import type { ResourceState } from "../../engine/resource-state";
@@ -26,7 +27,7 @@ export async function readDeclaration(location: EngineLocation, hasState: boolea
   } catch (error) {
     // A broken program must not keep doctor from reporting on the nodes.
     if (!hasState || !isRecoveryError(error) || error.code === "invariant") throw error;
-    const details = { evidence: error.message, nextStep: "run `quorate preview` to see the error" };
+    const details = { evidence: error.message, nextStep: advice`run ${quorate("preview")} to see the error` };
     const cause = "could not compare the declaration with the nodes; using the settings of the last `up`";
     return { compare: () => ({ notes: [note("declaration-not-compared", "stack", cause, details)] }) };
   }
@@ -46,7 +47,7 @@ function compareManifests(
   const files = controlPlanes
     .flatMap(({ controlPlane, history }) => findLiveFiles(controlPlane, observations, history().lastApplied))
     .map((change) => {
-      const details = { variant: change.setting, nextStep: "run `quorate capture --update`" };
+      const details = { variant: change.setting, nextStep: advice`run ${commandFor({ kind: "update-declaration" })}` };
       return {
         change,
         note: note("declaration-outdated", change.node, `the declaration of ${change.setting} is outdated`, details),
@@ -62,6 +63,6 @@ function noteOf({ node, pod, setting, live, declared }: LiveChange, mask: (text:
   return note("declaration-outdated", node, cause, {
     about: pod,
     variant: setting,
-    nextStep: "run `quorate capture --update`",
+    nextStep: advice`run ${commandFor({ kind: "update-declaration" })}`,
   });
 }

@@ -2,6 +2,7 @@
 
 import { findFailedStarts } from "../../../causes/failed-starts";
 import { findObstacles } from "../../../causes/obstacles";
+import { advice, quorate } from "../../../core/advice";
 import { type Finding, fault } from "../../../core/finding";
 import { isEtcdStep } from "../../../etcd/steps";
 import { componentOfService, type NodeDeclaration } from "../../../nodes/declaration";
@@ -89,7 +90,7 @@ function findLostEtcd({ node, etcdData }: ObservedNode, declared: NodeDeclaratio
   if ((data !== "empty" && data !== "missing") || !Object.values(declared.staticPods).some(isEtcdPod)) return [];
   const cause = fault("etcd-data-lost", node, "etcd has lost its data, and this stack does not declare etcd", {
     about: "etcd",
-    nextStep: "run `quorate preview` to get the line that declares etcd, add it, then run `quorate up`",
+    nextStep: advice`run ${quorate("preview")} to get the line that declares etcd, add it, then run ${quorate("up")}`,
   });
   return [{ cause, component: "kube-apiserver", isCurrent: false, confirmAfterSeconds: retriedWithinSeconds }];
 }

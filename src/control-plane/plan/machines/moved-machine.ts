@@ -2,6 +2,7 @@
 // to a wrong address. Also, if a machine is still running at the old address, the change would take away that machine's etcd vote.
 
 import { isIP } from "node:net";
+import { type Advice, advice, declarationFile, quorate } from "../../../core/advice";
 import { canonicalHost, includesUrl, joinHostPort, parseUrl } from "../../../core/url";
 import type { EtcdAssessment } from "../../../etcd/assessment";
 import { type ObservedNode, valueIn } from "../../../nodes/observation";
@@ -30,7 +31,7 @@ export function moveBlockers(
   const move = checkedMove(controlPlane, node);
   const listed = etcd?.members.find((member) => member.node === node)?.entry?.peerUrls;
   if (move === undefined || includesUrl(listed, controlPlane.etcd?.members[node]?.peerUrl)) return [];
-  const refuse = (why: string, nextStep: string, reason: Blocker["reason"] = "address-not-changed") => [
+  const refuse = (why: string, nextStep: Advice, reason: Blocker["reason"] = "address-not-changed") => [
     {
       reason,
       where: node,
@@ -42,17 +43,17 @@ export function moveBlockers(
   if (seen === undefined)
     return refuse(
       "its addresses could not be read",
-      "make sure that `ip` and `bash` are installed on the node, then run `quorate preview` again",
+      advice`make sure that \`ip\` and \`bash\` are installed on the node, then run ${quorate("preview")} again`,
       "observation-unknown",
     );
   if (!seen.hasAddress)
     return refuse(
       "the machine does not have the new address",
-      `move the machine first; if the new address is wrong, revert it by running \`quorate readdress ${node}=${move.from}\` with the same --stack`,
+      advice`move the machine first; if the new address is wrong, revert it by running ${quorate("readdress", `${node}=${move.from}`)} with the same --stack`,
     );
   if (!seen.isFormerAnswering) return [];
   return refuse(
     `another machine is responding at ${joinHostPort(move.from, move.port)}`,
-    "power off the old machine; if the move was completed long ago, remove formerPeerUrl from the stack config file",
+    advice`power off the old machine; if the move was completed long ago, remove formerPeerUrl from ${declarationFile}`,
   );
 }

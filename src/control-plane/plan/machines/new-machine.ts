@@ -2,6 +2,7 @@
 // copies any key to the machine and before it removes the node's old etcd member.
 
 import type { NamedPeer } from "../../../certificates/plan/missing";
+import { advice, quorate } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
 import { quoteWord } from "../../../core/quote";
 import { parseVersion } from "../../../core/version";
@@ -109,12 +110,12 @@ function notPreparedBlocker(node: string, { what, nextStep }: MissingPrerequisit
     reason: "machine-not-prepared",
     where: node,
     message: `node ${node} is not ready to be a control-plane node: ${what}`,
-    nextStep: `${nextStep}, then run \`quorate preview\` again`,
+    nextStep: advice`${nextStep}, then run ${quorate("preview")} again`,
   };
 }
 
 function unknownBlocker(node: string, what: string): Blocker {
-  const nextStep = "fix the error above, then run `quorate preview` again";
+  const nextStep = advice`fix the error above, then run ${quorate("preview")} again`;
   return { reason: "observation-unknown", where: node, message: `node ${node}: ${what}`, nextStep };
 }
 

@@ -1,18 +1,18 @@
 // The blockers for a node that is unreachable, locked or only partly observed.
 
+import { advice, inProject, quorate } from "../../../core/advice";
 import type { NodeDeclaration } from "../../../nodes/declaration";
 import { type NodeObservation, type ObservedNode, valueIn } from "../../../nodes/observation";
 import type { Blocker } from "../../control-plane-plan";
-import { needsContainers } from "./needs-containers";
 
 export function unreachableBlocker(node: string, observation: NodeObservation | undefined): Blocker {
   const why = observation?.kind === "unreachable" ? observation.message : "it was not observed";
+  const again = advice`run ${quorate("preview")} again; the node's last known state is kept`;
   return {
     reason: "node-unreachable",
     where: node,
     message: `node ${node} is unreachable: ${why}`,
-    nextStep:
-      "check the machine, the network and your own ssh settings, then run `quorate preview` again; the node's last known state is kept",
+    nextStep: advice`check the machine, the network and your own ssh settings, then ${inProject(again, "retry")}`,
   };
 }
 
@@ -41,7 +41,7 @@ export function unknownBlockers(node: ObservedNode, declared: NodeDeclaration): 
       where: node.node,
       section: name,
       message: `node ${node.node}: could not read the ${name === "host" ? "host information" : name}: ${section.reason}`,
-      nextStep: `fix the error above on ${node.node}, then run \`quorate preview\` again`,
+      nextStep: advice`fix the error above on ${node.node}, then run ${quorate("preview")} again`,
     });
   }
   return blockers;
@@ -56,7 +56,7 @@ export function unknownServices(node: ObservedNode, declared: NodeDeclaration): 
       where: node.node,
       section: "services",
       message: `node ${node.node}: could not read the state of ${service.name}: ${service.detail}`,
-      nextStep: `find out why ${service.manager} is not responding, then run \`quorate preview\` again`,
+      nextStep: advice`find out why ${service.manager} is not responding, then run ${quorate("preview")} again`,
     }));
 }
 
@@ -68,7 +68,13 @@ export function lockBlockers(node: ObservedNode): readonly Blocker[] {
       reason: "node-locked",
       where: node.node,
       message: `node ${node.node} is locked: ${lock.holder} on ${lock.host} has been running ${lock.step} since ${lock.since}`,
-      nextStep: "wait for that run to finish, then run `quorate preview` again",
+      nextStep: advice`wait for that run to finish, then run ${quorate("preview")} again`,
     },
   ];
+}
+
+/** False for a PKS master or a dedicated etcd host: neither has static pods, and neither needs a container runtime. */
+export function needsContainers(node: ObservedNode, { staticPods, services }: NodeDeclaration): boolean {
+  if (Object.keys(staticPods).length > 0) return true;
+  return node.etcd === undefined && Object.values(services).some(({ manager }) => manager !== "monit");
 }

@@ -2,8 +2,9 @@
 
 import { causes } from "../../../causes";
 import { distanceTo } from "../../../causes/dependencies";
+import { advice, commandFor, quorate } from "../../../core/advice";
 import { type Finding, fault } from "../../../core/finding";
-import { type NextAction, restoreCommand, restoreNewestBackup } from "../../../core/next-action";
+import { restoreNewestBackup } from "../../../core/next-action";
 import { observedViews } from "../../../etcd/assessment";
 import { describeUnused, findUnusedData, restoreOf } from "../../../etcd/plan/assess/unused-data";
 import { viewOf } from "../../../etcd/plan/assess/views";
@@ -13,8 +14,7 @@ import type { Blocker } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 
 const wasReset = "was reset, as by `kubeadm reset`: its manifests, certificates and kubeconfigs are gone";
-const restore =
-  "run `quorate restore`, which brings back the files and etcd's data from the newest backup; pass the key of an encrypted backup with --identity";
+const restore = advice`run ${commandFor(restoreNewestBackup)}, which brings back the files and etcd's data from the newest backup; pass the key of an encrypted backup with --identity`;
 
 export function isReset({ host, manifests }: ObservedNode): boolean {
   return valueIn(host)?.isReset === true && valueIn(manifests)?.length === 0;
@@ -33,22 +33,25 @@ export function resetBlockers(
     .map((name) => valueIn(observedNode(observations, name)?.etcd));
   if (!members.every((member) => member !== undefined && isBlank(member))) return [];
   const [unused] = findUnusedData(observedViews(observations.map(viewOf)), undefined);
-  const fromUnused = unused && { ...restoreOf(unused), filesFrom: "latest" };
-  const newer = unused && fromUnused && `run ${restoreCommand(fromUnused)} to restore ${describeUnused(unused)}; or `;
-  const nextActions: readonly NextAction[] = [
-    { kind: "investigate" },
-    ...(fromUnused ? [fromUnused] : []),
-    restoreNewestBackup,
-  ];
+  const fromUnused = unused && commandFor({ ...restoreOf(unused), filesFrom: "latest" });
+  const newer = unused && fromUnused && advice`run ${fromUnused} to restore ${describeUnused(unused)}; or `;
   const message = `node ${node.node} ${wasReset}, and no etcd member has data`;
-  return [{ reason: "node-reset", where: node.node, message, nextStep: `${newer ?? ""}${restore}`, nextActions }];
+  return [
+    {
+      reason: "node-reset",
+      where: node.node,
+      message,
+      nextStep: advice`${newer ?? ""}${restore}`,
+      nextActions: [{ kind: "investigate" }],
+    },
+  ];
 }
 
 /** Returns the finding that stands for all faults of a reset node. */
 export function resetFinding({ node }: ObservedNode, blockers: readonly Blocker[]): Finding {
   const nextStep =
     blockers.find(({ reason, where }) => reason === "node-reset" && where === node)?.nextStep ??
-    "in this cluster's project, run `quorate up` if another node still has etcd's data, or else `quorate restore`; do not run `kubeadm init`";
+    advice`run ${quorate("up")} if another node still has etcd's data, or else ${quorate("restore")}; do not run \`kubeadm init\``;
   return fault("node-reset", node, `this node ${wasReset}`, { about: "host", nextStep });
 }
 
@@ -80,10 +83,10 @@ export function withoutResetEffects(
   return [...findings.filter(({ kind }) => kind === "node-reset"), ...others];
 }
 
-function followsFromReset({ about = "host", code, path, cause }: Finding): boolean {
+function followsFromReset({ about = "host", code, path, evidence = "" }: Finding): boolean {
   if (about === "host" || causes.some((known) => known.code === code && known.isOutsideFiles === true)) return false;
   if (kubeletEffects.includes(code)) return true;
   if (path?.startsWith("/") === true) return erasedPath.test(path);
   const isPod = (distanceTo(about, "kubelet") ?? 0) > 0;
-  return isPod || erasedPath.test(cause);
+  return isPod || erasedPath.test(evidence);
 }

@@ -1,27 +1,28 @@
 // Adds machine-readable next actions to the blockers whose actions follow from their code and node alone. Other blockers get their
 // next actions from the code that creates them.
 
+import { actionsOf, advice, inProject, quorate } from "../../../core/advice";
 import { type NextAction, restoreNewestBackup } from "../../../core/next-action";
-import { retireCommand } from "../../../etcd/change-members";
 import type { Blocker, BlockerReason, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
+import type { PassFacts } from "../holds/facts";
 
-type Advice = (node: string, controlPlane: ControlPlaneDeclaration) => readonly NextAction[];
+type Actions = (node: string, controlPlane: ControlPlaneDeclaration) => readonly NextAction[];
 type NodeProblem = Extract<NextAction, { kind: "fix-node" }>["problem"];
 
-const retry: Advice = () => [{ kind: "retry" }];
+const retry: Actions = () => [{ kind: "retry" }];
 
-function fix(...problems: readonly NodeProblem[]): Advice {
+function fix(...problems: readonly NodeProblem[]): Actions {
   return (node) => problems.map((problem) => ({ kind: "fix-node", node, problem }));
 }
 
-const bringBack: Advice = (node, { etcd }) => {
+const bringBack: Actions = (node, { etcd }) => {
   const members = Object.keys(etcd?.members ?? {});
   const back: NextAction = { kind: "bring-back", node };
   return members.length > 1 && members.includes(node) ? [back, { kind: "retire-node", node }] : [back];
 };
 
-const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
+const usualActions: Readonly<Partial<Record<BlockerReason, Actions>>> = {
   "node-unreachable": bringBack,
   "etcd-node-unreachable": bringBack,
   "node-locked": retry,
@@ -56,14 +57,21 @@ const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
   "etcd-pod-undeclared": () => [{ kind: "update-declaration" }],
 };
 
-/** Returns the plan with `nextActions` on every blocker. */
-export function withNextActions(plan: Plan, controlPlane: ControlPlaneDeclaration): Plan {
+/** Returns the plan with at least one next action on every blocker. */
+export function withNextActions(plan: Plan, { controlPlane }: PassFacts): Plan {
   const complete = (blocker: Blocker): Blocker => {
-    if (blocker.nextActions !== undefined) return blocker;
-    const nextActions = advice[blocker.reason]?.(blocker.where, controlPlane) ?? [{ kind: "investigate" }];
+    const { reason, where, nextStep } = blocker;
+    const own = actionsOf(blocker);
+    // `up` follows a fix, and a consent is the last resort.
+    const hasFix = own.some(({ kind }) => kind !== "up" && kind !== "accept");
+    if (blocker.nextActions !== undefined || hasFix) return blocker;
+    const nextActions =
+      usualActions[reason]?.(where, controlPlane) ?? (own.length > 0 ? own : [{ kind: "investigate" }]);
     const canRetire = nextActions.some(({ kind }) => kind === "retire-node");
-    const retire = canRetire ? `; if the node is permanently gone, run \`${retireCommand([blocker.where])}\`` : "";
-    return { ...blocker, nextStep: `${blocker.nextStep}${retire}`, nextActions };
+    const retire = canRetire
+      ? inProject(advice`; if the node is permanently gone, run ${quorate("retire", where)}`)
+      : "";
+    return { ...blocker, nextStep: advice`${nextStep}${retire}`, nextActions };
   };
   return plan.blockers.length === 0 ? plan : { ...plan, blockers: plan.blockers.map(complete) };
 }

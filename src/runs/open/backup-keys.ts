@@ -31,7 +31,7 @@ export class BackupKeySearch {
     if (names.every((name) => this.searched.includes(name))) return;
     this.searched = names;
     // Loaded lazily: most runs open no backup.
-    const { searchBackups } = require("../../runs/open/key-copies") as typeof import("../../runs/open/key-copies");
+    const { searchBackups } = require("./key-copies") as typeof import("./key-copies");
     this.found = { backupKeys: await searchBackups(controlPlane, wanted, this.env) };
   }
 }
