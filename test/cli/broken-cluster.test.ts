@@ -11,6 +11,7 @@ import { discoverControlPlane } from "../../src/control-plane/converge/discover"
 import { withBackupFiles } from "../../src/control-plane/discover/backup";
 import { withEtcdDefaults } from "../../src/control-plane/discover/etcd";
 import { captureAsFound } from "../../src/control-plane/discover/manifests";
+import { commandWords } from "../../src/core/next-action";
 import { findStack } from "../../src/engine/stack";
 import type { BrokenClusterMode } from "../../src/project/capture/health";
 import { writeProject } from "../../src/project/write-project";
@@ -87,7 +88,7 @@ describe("a broken kubeadm cluster without a project", function () {
 
   it("is offered a restore only if it needs one [guard: doctor-offers-needless-restore]", async () => {
     const sources = async (count: number, ...faults: readonly Fault[]) =>
-      findRestoreOffers(await discover(count, ...faults)).map(({ source }) => source);
+      findRestoreOffers(await discover(count, ...faults)).map(({ action }) => commandWords(action).slice(1).join(" "));
     expect(await sources(3)).to.deep.equal([]);
     expect(await sources(3, diskLost("cp-2"))).to.deep.equal([]);
     expect(await sources(3, damaged("cp-1"), damaged("cp-2"))).to.deep.equal(["--survivor cp-0", "--snapshot FILE"]);

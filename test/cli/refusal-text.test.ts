@@ -5,7 +5,6 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { parse, stringify } from "yaml";
 import { diagnose } from "../../src/cli/doctor";
-import { adviceWithoutProject } from "../../src/cli/doctor/restore-text";
 import { declareNodes } from "../../src/cli/options/nodes";
 import type { Fault } from "../../src/simulator";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
@@ -62,10 +61,9 @@ for (const [name, faults] of Object.entries(outages))
     it("has commands that run as printed without a project", async () => {
       const access = { kind: "simulated", world: site.world } as const;
       const nodes = declareNodes({ "cp-0": access, "cp-1": access, "cp-2": access }, []);
-      const { result, offers } = await diagnose({ nodes, declared: [], isOfStack: false, backups: [] });
-      const steps = adviceWithoutProject(result.findings, offers, "-n cp-0=a").flatMap(
-        ({ nextStep }) => nextStep ?? [],
-      );
+      const audience = { nodeOptions: "-n cp-0=a" };
+      const { result } = await diagnose({ nodes, declared: [], isOfStack: false, backups: [], audience });
+      const steps = [...result.findings, result.next].flatMap(({ nextStep }) => nextStep ?? []);
       expect(steps.join("\n")).to.not.contain("stack config file");
       const commands = steps.flatMap(commandsIn).filter((text) => text !== "salvage");
       expect(commands).to.not.deep.equal([]);

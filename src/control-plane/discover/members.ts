@@ -1,6 +1,6 @@
 // Works out which etcd member is on which node, from the member list or else from the nodes' settings and write-ahead logs.
 
-import { advice, bareKey } from "../../core/advice";
+import { type Advice, advice, bareKey } from "../../core/advice";
 import { mapValues } from "../../core/json";
 import { hostOfUrl, includesUrl, isLoopbackHost, isSameHost, withHost } from "../../core/url";
 import type { EtcdDeclaration, EtcdDeclarationInput } from "../../etcd/declaration";
@@ -30,7 +30,7 @@ export interface View {
 export interface Unclear {
   readonly kind: "unclear";
   readonly reason: string;
-  readonly nextStep: string;
+  readonly nextStep: Advice;
 }
 
 type SeenMembers = Unclear | { readonly kind: "members"; readonly members: Readonly<Record<string, MemberInput>> };

@@ -191,7 +191,9 @@ async function examineUndeclared(
     offers,
     declarable: needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,
     checkRecovery: () =>
-      isOfStack && etcd.kind !== "none" ? recoveryNotChecked(undeclared) : checkDiscoveredRecovery(discovered),
+      isOfStack && etcd.kind !== "none"
+        ? recoveryNotChecked("this stack does not declare etcd")
+        : checkDiscoveredRecovery(discovered),
   };
 }
 

@@ -17,6 +17,7 @@ import { filesRequest } from "../../../src/nodes/probe/files-request";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
 import { observeNode } from "../../../src/simulator/observe/node";
 import { planOf } from "../../../src/simulator/rehearsal/subject";
+import { exitedContainer, withContainers } from "../../causes/builders";
 import { FileCluster, stepName } from "../converge/file-cluster";
 
 const node = "cp-0";
@@ -96,7 +97,7 @@ describe("overlapping faults", function () {
     expect(cluster.preview().drifts[0].notLoadedBy).to.deep.equal(["kubelet"]);
     const faults = (causes) => findFileFaults(cluster.controlPlane, [observe(cluster)], causes);
     expect(faults([])[0].nextStep).not.to.contain("capture");
-    expect(faults([fault("any", node, `cannot load ${path}: the file is missing`)])).to.deep.equal([]);
+    expect(faults([fault("any", node, "down", { evidence: `open ${path}: no such file` })])).to.deep.equal([]);
   });
 
   it("does not call a file missing that the node has", () => {
@@ -107,12 +108,26 @@ describe("overlapping faults", function () {
   });
 
   it("leaves the faults of a stray manifest to the plan, but not those of the original", () => {
-    const steps = [{ kind: "archiveStrayManifest", node, fileName: "a.yaml.bak", duplicateOf: "a" }];
-    const causes = [{ code: "manifest-twice" }, { nextStep: "fix it in a.yaml.bak" }, { nextStep: "fix it in a.yaml" }];
-    const repaired = causes.map((more) =>
-      isRepaired(fault("any", node, "down", { about: "a", ...more }), { steps, drifts: [] }, {}),
-    );
-    expect(repaired).to.deep.equal([true, true, false]);
+    const original = "kube-scheduler.yaml";
+    const repaired = (fileName: string) => {
+      const cluster = new FileCluster(1).suffer([
+        { kind: "manifest-copied", node, fileName: original, to: `${original}.bak` },
+      ]);
+      const seen = observe(cluster);
+      const withFlag = (file) => JSON.parse(JSON.stringify(file).replace('"--kubeconfig', '"--typo=1",$&'));
+      const files = seen.manifests.value.map((file) => (file.fileName === fileName ? withFlag(file) : file));
+      const crashed = exitedContainer("kube-scheduler", "Error: unknown flag: --typo", {
+        command: withFlag(files.find((file) => file.fileName !== fileName && file.fileName.startsWith(original)))
+          .content.pod.spec.containers[0].command,
+        createdAtSeconds: Number.MAX_SAFE_INTEGER,
+      });
+      const broken = withContainers({ ...seen, manifests: { ...seen.manifests, value: files } }, [crashed]);
+      return ["manifest-twice", "flag-unknown"].map((code) =>
+        isRepaired(fault(code, node, "down", { about: "kube-scheduler", code }), cluster.preview(), broken),
+      );
+    };
+    expect(repaired(`${original}.bak`)).to.deep.equal([true, true]);
+    expect(repaired(original)).to.deep.equal([true, false]);
   });
 
   it("reports a replaced CA first and once", () => {
