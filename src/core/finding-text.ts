@@ -97,14 +97,6 @@ export function nextStepLine(nextStep: Advice): string {
   return detailLine(detail("next", [nextStep]));
 }
 
-/** Removes the advice to run `quorate preview`, for output that already shows what a preview would. */
-export function withoutPreviewAdvice<Advised extends Pick<Finding, "nextStep">>(finding: Advised): Advised {
-  const nextStep = finding.nextStep
-    ?.toString()
-    .replace(/; run `quorate preview` to see how$| \(run `quorate preview` to see how\)/, "");
-  return nextStep === undefined ? finding : { ...finding, nextStep };
-}
-
 /** Appends the next step, if there is one. By default it goes on an indented line of its own. */
 export function withNextStep(text: string, nextStep: Advice | undefined, separator = "\n  "): string {
   return nextStep === undefined ? text : `${text}${separator}${nextStepLine(nextStep)}`;

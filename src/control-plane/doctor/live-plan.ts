@@ -1,5 +1,6 @@
 // Runs the planner with each node's own manifests in place of the declared ones. That plan shows what is broken, not what differs.
 
+import { gateReasons } from "../../core/gate";
 import { type JsonObject, mapValues } from "../../core/json";
 import { podNameOf } from "../../etcd/runners";
 import { changeReasons } from "../../nodes/change-reasons";
@@ -32,7 +33,11 @@ export function planLive(
 /** The refusal of a change is no fault: the component may work. `findFileFaults` reports the files that differ. */
 function reportsFault({ reason, where }: Blocker, controlPlane: ControlPlaneWithRoles): boolean {
   if (reason === "etcd-pod-undeclared") return !declaresEtcdPod(controlPlane, where);
-  return !reason.startsWith("file-") && !reason.startsWith("manifest-") && !Object.hasOwn(changeReasons, reason);
+  return (
+    !reason.startsWith("file-") &&
+    !reason.startsWith("manifest-") &&
+    !Object.hasOwn({ ...changeReasons, ...gateReasons }, reason)
+  );
 }
 
 /** Declares the manifests that are on the nodes. */

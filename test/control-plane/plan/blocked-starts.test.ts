@@ -65,7 +65,9 @@ describe("a symptom", () => {
   it("has a next step only while its cause is unknown", () => {
     const drifts = [{ kind: "api-check-failed", node: "cp-0", problem: "Secrets cannot be read" }];
     const advice = (where: string) =>
-      findingsOf({ drifts, problems: [], notes: [] }, [{ where, explains: [drifts[0].problem] }])[1].nextStep;
+      findingsOf({ drifts, problems: [], notes: [] }, [
+        { where, explains: [drifts[0].problem] },
+      ])[1].nextStep?.toString();
     expect(advice("cp-0")).to.equal(undefined);
     expect(advice("cp-1")).to.include("quorate doctor");
   });

@@ -96,7 +96,7 @@ describe("overlapping faults", function () {
     cluster.suffer([{ kind: "file-removed", node, path }], 1);
     expect(cluster.preview().drifts[0].notLoadedBy).to.deep.equal(["kubelet"]);
     const faults = (causes) => findFileFaults(cluster.controlPlane, [observe(cluster)], causes);
-    expect(faults([])[0].nextStep).not.to.contain("capture");
+    expect(String(faults([])[0].nextStep)).not.to.contain("capture");
     expect(faults([fault("any", node, "down", { evidence: `open ${path}: no such file` })])).to.deep.equal([]);
   });
 

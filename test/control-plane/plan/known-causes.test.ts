@@ -206,7 +206,7 @@ describe("the advice for a cause", () => {
     blockers: [],
   };
   const advice = (code, more = {}) =>
-    withRepairAdvice([cause(code)], { ...plan, ...more }, [observed("cp-0", servers)])[0].nextStep;
+    withRepairAdvice([cause(code)], { ...plan, ...more }, [observed("cp-0", servers)])[0].nextStep.toString();
 
   it("is `quorate up` only if the plan repairs it", () => {
     expect(advice("kubelet-configuration-broken")).to.equal("run `quorate up`");
