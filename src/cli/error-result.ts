@@ -5,9 +5,15 @@ import { type RunResult, runResult } from "../reports/run-result";
 
 export function resultOfError(
   command: string,
-  { code, message, problems, hint }: RecoveryError,
+  { code, message, problems, hint, risks }: RecoveryError,
   exitCode: number,
 ): RunResult {
-  const error = { code, message, problems, ...(hint === undefined ? {} : { hint: String(hint) }) };
+  const error = {
+    code,
+    message,
+    problems,
+    ...(risks && { risks }),
+    ...(hint === undefined ? {} : { hint: String(hint) }),
+  };
   return runResult({ command, about: "", verdict: message, exitCode, error });
 }

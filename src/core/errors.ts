@@ -2,6 +2,7 @@
 // values, not errors.
 
 import type { Advice } from "./advice";
+import type { NamedRisk } from "./consent/risk";
 
 /** How far an attempt to reach a host got before it failed. */
 export type UnreachableLevel = "dns" | "connect" | "host-key" | "auth" | "timeout" | "sudo";
@@ -27,6 +28,8 @@ interface ErrorOptions {
   readonly nodeName?: string | undefined;
   /** The operator's next step. Undefined if the message is enough. */
   readonly hint?: Advice | undefined;
+  /** The risks that the operator must accept to lift a refusal. */
+  readonly risks?: readonly NamedRisk[] | undefined;
   readonly cause?: unknown;
   /** The individual problems, one sentence each, if there are several. */
   readonly problems?: readonly string[];
@@ -55,6 +58,7 @@ export class RecoveryError extends Error {
   readonly nodeName: string | undefined;
   readonly retriable: boolean;
   readonly hint: Advice | undefined;
+  readonly risks: readonly NamedRisk[] | undefined;
   readonly problems: readonly string[];
   readonly quotesFirstProblem: boolean;
   readonly level: UnreachableLevel | undefined;
@@ -66,6 +70,7 @@ export class RecoveryError extends Error {
     this.nodeName = nodeName;
     this.retriable = retriable;
     this.hint = hint;
+    this.risks = fields.risks;
     this.problems = problems;
     this.quotesFirstProblem = fields.quotesFirstProblem ?? false;
     this.level = level;

@@ -144,7 +144,7 @@ function hasSameCas({ record }: VerifiedBackup, etcdCas: readonly string[], auth
 async function admissionOf({ directory }: BackupDeclaration, store: BackupStore): Promise<Admission> {
   const records = (await store.list()).filter((backup) => backup.kind === "recorded").map(({ record }) => record);
   const advice = "set `directory` to a new directory";
-  return { location: directory, records, acceptAdvice: advice, ownStoreAdvice: advice };
+  return { location: directory, records, ownStoreAdvice: advice };
 }
 
 async function takeBackup(observed: Observed, nodes: NodeAccess, clock: Clock, context: ResourceContext) {

@@ -1,6 +1,7 @@
 // The result of any command. `--json` prints this document, and the terminal output is rendered from it.
 
 import { z } from "zod";
+import { namedRiskSchema } from "../core/consent/risk";
 import { findingSchema, shellDeniedCode } from "../core/finding";
 import { isInconclusiveCode } from "../core/inconclusive-codes";
 import { nextStepSchema } from "../core/next-step";
@@ -104,7 +105,17 @@ export const runResultSchema = z.object({
     .readonly()
     .describe("Messages from programs, and from resources that have no findings."),
   error: z
-    .object({ code: z.string(), message: z.string(), problems: texts, hint: z.string().optional() })
+    .object({
+      code: z.string(),
+      message: z.string(),
+      problems: texts,
+      hint: z.string().optional(),
+      risks: z
+        .array(namedRiskSchema)
+        .readonly()
+        .optional()
+        .describe("The risks to accept, if a consent lifts the refusal."),
+    })
     .optional()
     .describe("Why the command could not finish. Absent if it finished."),
   details: z.record(z.string(), z.unknown()).optional().describe("Data specific to this command."),

@@ -11,6 +11,7 @@ import { localBackupStore } from "../../src/backup/repository/local-backup-store
 import { openStore } from "../../src/backup/repository/open-store";
 import { originFindings } from "../../src/backup/verify/origin";
 import type { NodeAccess } from "../../src/control-plane/node-access";
+import { Consents } from "../../src/core/consent";
 import type { JsonObject } from "../../src/core/json";
 import { writeMessage } from "../../src/core/protobuf";
 import type { KeyValue } from "../../src/etcd-data/key-space";
@@ -120,7 +121,12 @@ for (const format of ["policy", "stack"] as const) {
     it("refuses another cluster [guard: back-up-to-foreign-store]", async () => {
       await backUp(1, 1000, [kubeSystem("a")]);
       await expectRefused(2, 5000, [kubeSystem("b")]);
-      await expectRefused(2, 500, [kubeSystem("b")], format === "policy" ? { acceptsOlder: true } : {});
+      await expectRefused(
+        2,
+        500,
+        [kubeSystem("b")],
+        format === "policy" ? { consents: new Consents({ acceptOlder: true }) } : {},
+      );
     });
 
     it("refuses an emptied etcd that received the same keys again [guard: back-up-cluster-created-again]", async () => {

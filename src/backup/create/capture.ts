@@ -62,7 +62,7 @@ export async function captureCluster(
     views,
     clock.nowMs(),
   );
-  if (older !== undefined) throw blockedError(older.message, [], { hint: older.nextStep });
+  if (older !== undefined) throw blockedError(older.message, [], { hint: older.nextStep, risks: older.risks });
   // Files come second: a new encryption key is added to the configuration before any value is encrypted with it.
   onProgress?.("archive the files of each node");
   const archives = await Promise.all(
@@ -90,6 +90,6 @@ export async function identify(
   const scan = await scanSnapshot(snapshotFile, etcdCaFingerprints(observations));
   const identity = withCreationTime(scan.identity, clusterId, realEtcdOf(controlPlane), observations.map(viewOf));
   const problem = admissionProblem(admission, { clusterId, identity, authorities });
-  if (problem !== undefined) throw blockedError(problem.message, [], { hint: problem.nextStep });
+  if (problem !== undefined) throw blockedError(problem.message, [], { hint: problem.nextStep, risks: problem.risks });
   return { ...snapshot, ...scan, identity: { ...identity, etcdCaKeyIds: keyIdsByPath(etcdCaFiles(observations)) } };
 }

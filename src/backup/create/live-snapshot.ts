@@ -99,7 +99,7 @@ export async function saveLiveSnapshot(
   const observations = given ?? (await observeSkippingHashes(controlPlane, nodes));
   throwIfAllUnreachable(observations);
   const plan = planSnapshot(etcd, observations.map(viewOf), past);
-  if (plan.kind === "blocked") throw blockedError(plan.message, [], { hint: plan.nextStep });
+  if (plan.kind === "blocked") throw blockedError(plan.message, [], { hint: plan.nextStep, risks: plan.risks });
   const problems: string[] = [];
   // etcdctl is tried last, because it needs disk space on the node.
   for (const save of [saveThroughApi, saveWithEtcdctl]) {

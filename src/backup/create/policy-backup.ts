@@ -11,6 +11,7 @@ import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { advice, bareKey } from "../../core/advice";
 import type { Clock } from "../../core/clock";
+import { Consents } from "../../core/consent";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import type { ObjectStore } from "../object-store";
@@ -38,8 +39,8 @@ export interface BackupRequest {
   readonly signal?: AbortSignal | undefined;
   /** The cluster and the revision that the last `up` recorded. */
   readonly recorded?: ClusterPoint | undefined;
-  /** Backs up a cluster even if it has less data than before. */
-  readonly acceptsOlder?: boolean | undefined;
+  /** Default: no risk is accepted. */
+  readonly consents?: Consents;
 }
 
 export interface CreatedBackup {
@@ -132,9 +133,12 @@ export async function requireOwnStore(request: BackupRequest): Promise<void> {
   }
 }
 
-function admissionOf({ store, recorded, acceptsOlder }: BackupRequest, records: readonly PolicyRecord[]): Admission {
+function admissionOf(
+  { store, recorded, consents = new Consents() }: BackupRequest,
+  records: readonly PolicyRecord[],
+): Admission {
   const ownStoreAdvice = advice`give it its own store in ${bareKey("backupPolicy")}`;
-  return { location: store.location, records, recorded, acceptsOlder, ownStoreAdvice };
+  return { location: store.location, records, recorded, consents, ownStoreAdvice };
 }
 
 /** The suffix keeps two backups apart that start in the same second, such as a timer's and the stream's. */

@@ -1,48 +1,67 @@
 // The one rule for whether a cluster may be backed up to a store, for both formats: the store is not another cluster's, and the cluster
 // has not lost data since its last backup.
 
-import { type Advice, advice } from "../../core/advice";
+import { type Advice, advice, doing, quorate } from "../../core/advice";
+import type { Consents } from "../../core/consent";
+import { nameRisk, type Risk } from "../../core/consent/risk";
 import type { EtcdNodeView } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isFromFuture } from "./backup";
-import { acceptOlderAdvice, type ClusterPast, planSnapshot } from "./backup-source";
+import { type BackupRefusal, type ClusterPast, ifDataIsLost, planSnapshot } from "./backup-source";
 import { type Backup, type Cluster, foreignStoreProblem, ownBackups, possiblyOwnBackups } from "./ownership";
 
-export interface Admission extends Pick<ClusterPast, "recorded" | "acceptAdvice"> {
+export interface Admission extends Pick<ClusterPast, "recorded"> {
   /** The store, for messages. */
   readonly location: string;
   /** The store's backups, newest first. */
   readonly records: readonly Backup[];
-  /** Backs up a cluster even if it has less data than before. */
-  readonly acceptsOlder?: boolean | undefined;
+  /** Absent for the backup stack, which backs up older data only to a new store. */
+  readonly consents?: Consents | undefined;
   /** Says how to give a cluster a store of its own. */
   readonly ownStoreAdvice: Advice;
 }
 
-interface Problem {
-  readonly message: string;
-  readonly nextStep: Advice;
-}
-
 /** Returns what the cluster must have reached before a snapshot is taken. */
 export function knownPast(admission: Admission, nowMs: number): ClusterPast {
-  const { acceptsOlder, recorded, acceptAdvice } = admission;
-  if (acceptsOlder === true) return {};
   const backups = currentBackups(admission, nowMs);
-  return { backups: mayBeShared(backups) ? [] : backups, recorded, acceptAdvice };
+  return {
+    backups: mayBeShared(backups) ? [] : backups,
+    recorded: admission.recorded,
+    askConsent: (refusal, clusterId) => askConsent(admission, refusal, clusterId),
+  };
+}
+
+/** All checks for older data report the same risk, so that one consent is enough. */
+function askConsent(admission: Admission, refusal: BackupRefusal, clusterId: string): BackupRefusal | undefined {
+  const {
+    consents,
+    records: [newest],
+    recorded,
+    ownStoreAdvice,
+  } = admission;
+  const orElse = (instruction: Advice) => advice`${refusal.nextStep}; if the older data is correct, ${instruction}`;
+  if (consents === undefined) return { ...refusal, nextStep: orElse(ownStoreAdvice) };
+  const known = [newest, recorded].map((point) => `${point?.clusterId} ${point?.revision}`);
+  const summary = "back up etcd, although it has less data than before";
+  const risk: Risk = { kind: "backup-of-older-data", where: "", facts: { clusterId, known }, summary };
+  if (consents.accepts(risk)) return undefined;
+  const named = nameRisk(risk);
+  // The stream prints this refusal too, but takes no consent.
+  const command = doing({ kind: "accept", ids: [named.id] }, quorate("backup", "create", "--accept", named.id));
+  return { ...refusal, risks: [named], nextStep: orElse(advice`run ${command}`) };
 }
 
 /** Returns why the store is not this cluster's. */
-export function admissionProblem(admission: Admission, cluster: Cluster): Problem | undefined {
-  const { location, records, acceptsOlder, acceptAdvice = acceptOlderAdvice, ownStoreAdvice } = admission;
-  const problem = foreignStoreProblem(cluster, records, acceptsOlder);
+export function admissionProblem(admission: Admission, cluster: Cluster): BackupRefusal | undefined {
+  const { location, records, consents, ownStoreAdvice } = admission;
+  const proven = foreignStoreProblem(cluster, records, true);
+  const problem = proven ?? foreignStoreProblem(cluster, records);
   if (problem === undefined) return undefined;
-  const mayAccept = foreignStoreProblem(cluster, records, true) === undefined;
-  const accept = mayAccept && acceptAdvice !== ownStoreAdvice ? `; if its data is correct, ${acceptAdvice}` : "";
-  return {
+  const refusal = {
     message: `cannot back up to ${location}: ${problem}`,
-    nextStep: advice`if etcd has lost its data, run \`quorate restore\`${accept}; if this is another cluster or a rebuilt one, ${ownStoreAdvice}`,
+    nextStep: advice`${ifDataIsLost}; if this is another cluster or a rebuilt one, ${ownStoreAdvice}`,
   };
+  return proven === undefined && consents !== undefined ? askConsent(admission, refusal, cluster.clusterId) : refusal;
 }
 
 /** Compares the revisions in a shared store, which `knownPast` leaves out, once the snapshot has shown which backups are whose. */
@@ -52,10 +71,13 @@ export function olderDataProblem(
   etcd: EtcdDeclaration,
   views: readonly EtcdNodeView[],
   nowMs: number,
-): Problem | undefined {
+): BackupRefusal | undefined {
   const backups = currentBackups(admission, nowMs);
-  if (admission.acceptsOlder === true || !mayBeShared(backups)) return undefined;
-  const plan = planSnapshot(etcd, views, { ...admission, backups: possiblyOwnBackups(cluster, backups) });
+  if (!mayBeShared(backups)) return undefined;
+  const plan = planSnapshot(etcd, views, {
+    ...knownPast(admission, nowMs),
+    backups: possiblyOwnBackups(cluster, backups),
+  });
   return plan.kind === "blocked" ? plan : undefined;
 }
 

@@ -1,8 +1,10 @@
 // Decides whether the running cluster may be backed up. A member that lost its data starts empty and reports itself as healthy, and
 // its backups would become the newest ones and push out the good ones.
 
+import { advice, quorate } from "../../core/advice";
+import type { Blocker } from "../../core/blocker";
 import { knownFields } from "../../core/known-fields";
-import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
+import { type EtcdNodeView, type EtcdQuorum, observedViews } from "../../etcd/assessment";
 import { restoredClusterIds } from "../../etcd/cluster-id";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isEmptyStore } from "../../etcd/plan/adopt";
@@ -18,19 +20,21 @@ export interface ClusterPoint {
   readonly revision: number;
 }
 
+export type BackupRefusal = Pick<Blocker, "message" | "nextStep" | "risks">;
+
 /** What is known about the cluster's past. */
 export interface ClusterPast {
   /** Newest first. */
   readonly backups?: readonly ClusterPoint[] | undefined;
   /** What the last `up` recorded in the stack's state. */
   readonly recorded?: ClusterPoint | undefined;
-  /** Says how to back up a cluster whose older data is correct. Default: with `--accept-older`. */
-  readonly acceptAdvice?: string | undefined;
+  /** Returns the refusal with the way to lift it, or undefined if the operator accepts the older data. Default: nothing lifts it. */
+  readonly askConsent?: (refusal: BackupRefusal, clusterId: string) => BackupRefusal | undefined;
 }
 
 export type SnapshotPlan =
   | (Extract<SnapshotSources, { kind: "ready" }> & { readonly planning: Planning })
-  | Extract<SnapshotSources, { kind: "blocked" }>;
+  | ({ readonly kind: "blocked" } & BackupRefusal);
 
 /** Adds the cluster's creation time and marks to the identity from its snapshot, which contains neither. */
 export function withCreationTime(
@@ -47,23 +51,30 @@ export function withCreationTime(
   return { ...identity, ...knownFields({ createdAtSeconds, oldestDataSeconds, isLogPurged, marks }) };
 }
 
-export const acceptOlderAdvice = "run `quorate backup create --accept-older`";
+export const ifDataIsLost = advice`if etcd has lost its data, run ${quorate("restore")}`;
 
 /** Lists the members that a snapshot may be taken from, unless the cluster has less data than it is known to have had. */
 export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], past: ClusterPast): SnapshotPlan {
   const planning = assessMembersForBackup(etcd, views);
   const found = snapshotSources(planning);
   if (found.kind === "blocked") return found;
-  const { clusterId, revision, members } = found.quorum;
-  const olderDataNextStep = `if etcd has lost its data, run \`quorate restore\`; if the older data is correct, ${past.acceptAdvice ?? acceptOlderAdvice}`;
-  const refuse = (reason: string, nextStep = olderDataNextStep): SnapshotPlan => ({
-    kind: "blocked",
-    message: `cannot take a snapshot: ${reason}`,
-    nextStep,
-  });
   // guard: back-up-empty-member
-  if (isEmptyStore(revision, 0))
-    return refuse("etcd is empty", "if etcd has lost its data, run `quorate restore`; existing backups are kept");
+  if (isEmptyStore(found.quorum.revision, 0))
+    return { kind: "blocked", ...refuse("etcd is empty", advice`${ifDataIsLost}; existing backups are kept`) };
+  const older = findOlderData(etcd, found.quorum, past);
+  const refusal = older && past.askConsent ? past.askConsent(older, found.quorum.clusterId) : older;
+  return refusal === undefined ? { ...found, planning } : { kind: "blocked", ...refusal };
+}
+
+function refuse(reason: string, nextStep = ifDataIsLost): BackupRefusal {
+  return { message: `cannot take a snapshot: ${reason}`, nextStep };
+}
+
+function findOlderData(
+  etcd: EtcdDeclaration,
+  { clusterId, revision, members }: EtcdQuorum,
+  past: ClusterPast,
+): BackupRefusal | undefined {
   const { backups: [newestBackup, ...olderBackups] = [], recorded } = past;
   // guard: back-up-behind-newest-backup
   if (newestBackup?.clusterId === clusterId && revision < newestBackup.revision)
@@ -72,9 +83,9 @@ export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView
   if (recorded?.clusterId === clusterId && revision < recorded.revision)
     return refuse(
       `etcd is at revision ${revision}, but the last \`up\` recorded revision ${recorded.revision}`,
-      "run `quorate preview`, which shows how to restore the data or accept the lower revision",
+      advice`run ${quorate("preview")}, which shows how to restore the data or accept the lower revision`,
     );
-  if (newestBackup === undefined || revision >= newestBackup.revision) return { ...found, planning };
+  if (newestBackup === undefined || revision >= newestBackup.revision) return undefined;
   const newest = `the newest backup is from cluster ${newestBackup.clusterId} at revision ${newestBackup.revision}`;
   // `kubeadm init` at the same address brings the first cluster ID back, which a state from before a restore still records.
   // guard: back-up-replaced-cluster
@@ -85,5 +96,5 @@ export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView
   // guard: back-up-unknown-single-member
   if (members.length === 1 && !isKnown)
     return refuse(`the only member has started a new cluster ${clusterId} at revision ${revision}, but ${newest}`);
-  return { ...found, planning };
+  return undefined;
 }

@@ -35,12 +35,12 @@ export function ownBackups<T extends Backup>(cluster: Cluster, backups: readonly
 export function foreignStoreProblem(
   cluster: Cluster,
   backups: readonly Backup[],
-  acceptsOlder = false,
+  skipsRollbacks = false,
 ): string | undefined {
   if (ownBackups(cluster, backups).length > 0) return undefined;
   for (const backup of backups) {
     const owner = ownerOf(backup, cluster, backups);
-    if (owner.kind !== "foreign" || (acceptsOlder && owner.mayBeRollback === true)) continue;
+    if (owner.kind !== "foreign" || (skipsRollbacks && owner.mayBeRollback === true)) continue;
     if (mayHaveBeenFirst(cluster, backup, backups)) continue;
     return `the running cluster is not the cluster in the backup of ${backup.takenAt}: ${oneLine(owner.evidence)}`;
   }

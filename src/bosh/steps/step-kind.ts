@@ -68,7 +68,6 @@ export interface RemedyKind<Step> {
 }
 
 export interface BoshStepKind<Step extends DeploymentStep> extends Omit<StepKind<Step>, "guide" | "variables"> {
-  disturbs(step: Step): readonly Disturbance[];
   /** Returns extra template variables. The template also gets the step's fields, with `instance` as "group/uuid". */
   variables?(step: Step): object;
   /** Omitted for a step that changes no instance. */

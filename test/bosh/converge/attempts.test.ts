@@ -158,7 +158,7 @@ describe("a repair that the director does not run", function () {
           .to.contain(cause)
           .and.not.match(/exit code|timed out/);
         expectWording(blocker?.message);
-        expect(blocker?.nextStep).to.contain(`bosh -d ${deployment} ssh worker/${worker.id}`);
+        expect(String(blocker?.nextStep)).to.contain(`bosh -d ${deployment} ssh worker/${worker.id}`);
       });
   });
 

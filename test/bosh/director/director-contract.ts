@@ -304,6 +304,7 @@ export function describeDirectorContract(open: OpenAccess): void {
     await access.deleteVm("vm-unknown");
     const done = await access.observeTasks(["done"]);
     expect(done.map(({ description }) => description)).to.deep.equal(["delete vm vm-unknown", "scan cloud"]);
+    expect(await access.observeAllTasks(deployment)).to.deep.equal(done.slice(1));
     expect(await access.observeTasks(["queued", "processing"])).to.deep.equal([]);
   });
 }

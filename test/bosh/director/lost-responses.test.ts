@@ -5,6 +5,7 @@ import type { DirectorAccess } from "../../../src/bosh/director-access";
 import { accessDirectly } from "../../../src/bosh/simulated/direct-access";
 import { pksDeploymentName as deployment, pksBrokenMaster } from "../../../src/bosh/simulated/scenarios";
 import type { SimulatedDirector } from "../../../src/bosh/simulated/simulated-director";
+import type { RecoveryError } from "../../../src/core/errors";
 import { expectErrorWording } from "../../wording";
 import { practiceDirector, type ServedPractice, servePractice } from "../simulated/practice-director";
 
@@ -78,7 +79,7 @@ describe("a task that keeps sending events", () => {
     const error = await accessDirectly(director)
       .followTask(id)
       .catch((thrown: unknown) => thrown);
-    expect(error).to.have.property("hint").that.contains(`bosh task ${id}`);
+    expect(String((error as RecoveryError).hint)).to.contain(`bosh task ${id}`);
     expect(Math.round((director.clock.nowMs() - startMs) / 3_600_000)).to.equal(24);
   }).timeout(60_000);
 });

@@ -69,11 +69,22 @@ for (const { name: minor } of chooseCases("backup create on etcd", versions, () 
       await site.wipe();
       await site.put([["/registry/namespaces/default", "value"]]);
       const before = stored();
-      expect(expectExit(await create(), 3)).to.contain("--accept-older");
+      const refusal = expectExit(await create("--accept", "backup-of-older-data-0123456789"), 3);
+      expect(refusal).to.contain("accepts nothing");
+      const id = /--accept ([\w-]+)/.exec(refusal)?.[1] ?? expect.fail(refusal);
       expect(stored()).to.deep.equal(before);
-      expect((await createRecord("--accept-older")).revision).to.equal(2);
+      expect(expectExit(await create("--accept", id), 0)).to.contain(`(${id}, accepted by its ID)`);
       expect((await createRecord()).revision).to.equal(2);
       expect(stored()).to.include.members(before);
+    });
+
+    it("accepts another loss with --accept-older", async () => {
+      await site.put([["/registry/namespaces/shop", "value"]]);
+      await createRecord();
+      await site.wipe();
+      await site.put([["/registry/namespaces/default", "value"]]);
+      expectExit(await create(), 3);
+      expect((await createRecord("--accept-older")).revision).to.equal(2);
     });
   });
 }

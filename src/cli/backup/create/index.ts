@@ -2,15 +2,17 @@
 
 import type { Command } from "commander";
 import { type CommandContext, runCommand } from "../../context";
+import { type AcceptOptions, acceptOption } from "../../options/accept";
 import { type SiteOptions, withSite } from "../site";
 
-interface CreateOptions extends SiteOptions {
+interface CreateOptions extends SiteOptions, AcceptOptions {
   readonly acceptOlder?: boolean;
   readonly json?: boolean;
 }
 
 export function register(parent: Command, context: CommandContext): void {
   withSite(parent.command("create").description("take a backup of etcd and of the control-plane nodes' files"))
+    .addOption(acceptOption())
     .option("--accept-older", "back up etcd even if the newest backup has a higher revision")
     .option("-j, --json", "print the result as JSON")
     .addHelpText(

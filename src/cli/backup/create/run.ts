@@ -6,6 +6,9 @@ import { type CreatedBackup, createBackup } from "../../../backup/create/policy-
 import { isComplete } from "../../../backup/policy-record";
 import { openStore } from "../../../backup/repository/open-store";
 import { advice, quorate } from "../../../core/advice";
+import type { Blocker } from "../../../core/blocker";
+import { Consents } from "../../../core/consent";
+import { acceptedField, unusedIdNotes } from "../../../core/consent/ids";
 import { countText } from "../../../core/count";
 import { isRecoveryError } from "../../../core/errors";
 import { type Finding, fault, hasFault, note } from "../../../core/finding";
@@ -13,24 +16,43 @@ import { errorText, findingLines } from "../../../core/finding-text";
 import { oneLine } from "../../../core/printable";
 import { encryptionFlag } from "../../../nodes/encryption";
 import { runResult } from "../../../reports/run-result";
+import { renderAccepted } from "../../../reports/text/result-text";
 import { exitCodes } from "../../../reports/text/verdict";
 import { openNodes } from "../../../runs/open/nodes";
 import type { DeclaredControlPlane } from "../../../stack/declared-control-planes";
 import { type CommandContext, listenForInterrupts, renderResult, withFittingHint } from "../../context";
 import { resultOfError } from "../../error-result";
+import type { AcceptOptions } from "../../options/accept";
+import { planWithConsent } from "../../risk-prompt";
 import { withGrowingHeap } from "../growing-heap";
 import { findSite, policyOf, type SiteOptions } from "../site";
 import { storedSizeText } from "../stored-size";
 
 const command = "backup create";
 
+type CreateOptions = SiteOptions & AcceptOptions & { readonly acceptOlder?: boolean; readonly json?: boolean };
+
 /** Takes a backup. Returns the exit code. */
-export async function create(
-  context: CommandContext,
-  options: SiteOptions & { readonly acceptOlder?: boolean; readonly json?: boolean },
-): Promise<number> {
-  const startedMs = Date.now();
+export async function create(context: CommandContext, options: CreateOptions): Promise<number> {
   const site = await findSite(context, options);
+  const { planned } = await planWithConsent(
+    context,
+    options,
+    (accept) => attempt(context, { ...options, accept }, site),
+    ({ risks }) => ({ blockers: [{ risks }] }),
+  );
+  return planned.exitCode;
+}
+
+/** Prints the new backup or the refusal. */
+async function attempt(
+  context: CommandContext,
+  options: CreateOptions,
+  site: DeclaredControlPlane,
+): Promise<{ readonly exitCode: number } & Pick<Blocker, "risks">> {
+  const startedMs = Date.now();
+  const { accept = [], acceptOlder } = options;
+  const consents = new Consents({ accept, acceptOlder });
   const { controlPlane } = site;
   const policy = policyOf(site);
   realEtcdOf(controlPlane);
@@ -41,22 +63,26 @@ export async function create(
   let created: CreatedBackup;
   try {
     const onProgress = options.json === true ? undefined : notify;
-    const past = { recorded: recordedPoint(site), acceptsOlder: options.acceptOlder };
+    const past = { recorded: recordedPoint(site), consents };
     created = await withGrowingHeap(() =>
       createBackup({ controlPlane, policy, nodes, store, clock, onProgress, signal, ...past }),
     );
   } catch (thrown) {
     const error = withFittingHint(context, thrown);
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;
-    if (options.json === true) context.stdout.write(renderResult(resultOfError(command, error, exitCodes.blocked)));
-    else context.stderr.write(`refused: ${errorText(error)}\n`);
-    return exitCodes.blocked;
+    const findings = unusedIdNotes(accept, { blockers: [error], accepted: consents.accepted });
+    const lines = [`refused: ${errorText(error)}`, ...findings.flatMap((finding) => findingLines(finding))];
+    if (options.json === true)
+      context.stdout.write(renderResult(runResult({ ...resultOfError(command, error, exitCodes.blocked), findings })));
+    else context.stderr.write(`${lines.join("\n")}\n`);
+    return { exitCode: exitCodes.blocked, risks: error.risks };
   } finally {
     stop();
     await nodes.close();
   }
   const { record, pruned } = created;
-  const findings = findingsOf(created);
+  const { accepted } = consents;
+  const findings = [...findingsOf(created), ...unusedIdNotes(accept, { blockers: [], accepted })];
   const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
   const verdict = isComplete(record)
     ? `Backup ${record.id} is stored and verified.`
@@ -65,10 +91,21 @@ export async function create(
   const details = { store: store.location, backup: record, isComplete: isComplete(record), pruned };
   context.stdout.write(
     options.json === true
-      ? renderResult(runResult({ command, about: site.resource, verdict, exitCode, seconds, findings, details }))
-      : `${[verdict, ...summaryLines(created, store.location), ...findings.flatMap((finding) => findingLines(finding))].join("\n")}\n`,
+      ? renderResult(
+          runResult({
+            command,
+            about: site.resource,
+            verdict,
+            exitCode,
+            seconds,
+            findings,
+            details,
+            ...acceptedField(accepted),
+          }),
+        )
+      : `${[verdict, ...summaryLines(created, store.location), ...renderAccepted(accepted), ...findings.flatMap((finding) => findingLines(finding))].join("\n")}\n`,
   );
-  return exitCode;
+  return { exitCode };
 }
 
 export function recordedPoint(site: DeclaredControlPlane) {
