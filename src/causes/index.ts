@@ -1,8 +1,7 @@
 // Runs every cause check on every node, and groups each symptom under the cause that explains it.
 
 import { type Finding, fault, note } from "../core/finding";
-import type { JsonValue } from "../core/json";
-import { withoutPasswords } from "../core/password";
+import { findingWithoutPasswords } from "../core/password";
 import type { EtcdDeclaration } from "../etcd/declaration";
 import { resolveMember } from "../etcd/settings";
 import { clusterNoteKinds } from "../nodes/api/checks";
@@ -69,7 +68,7 @@ export function findCauses(
     return all.filter((found, index) => !isRedundant(found, all.slice(0, index), node));
   });
   const findings = [...mergeClusterWide(groupUnderCauses(found, symptoms, nodes)), ...failures];
-  return withoutPasswords(findings as unknown as JsonValue) as unknown as readonly Finding[];
+  return findings.map(findingWithoutPasswords);
 }
 
 function isOneOf(list: readonly Cause[], { code }: Finding): boolean {

@@ -1,6 +1,8 @@
 // Masks passwords that are not declared as secrets, recognizing them by name. This is needed because someone may add a password
 // directly to a node's manifest, and such a password does not appear in any declaration.
 
+import { maskAdvice } from "./advice";
+import type { Finding } from "./finding";
 import { isJsonList, isJsonObject, type JsonValue, mapValues } from "./json";
 
 const masked = "[secret]";
@@ -86,4 +88,10 @@ export function isPasswordField(parent: JsonValue | undefined, key: string): boo
 /** Returns the value with all passwords masked. */
 export function withoutPasswords(value: JsonValue): JsonValue {
   return markPasswords(value, (_text, shown) => shown);
+}
+
+/** Returns the finding with all passwords masked. Its advice stays a value unless it contains one. */
+export function findingWithoutPasswords({ nextStep, ...facts }: Finding): Finding {
+  const finding = withoutPasswords(facts as JsonValue) as Finding;
+  return nextStep === undefined ? finding : { ...finding, nextStep: maskAdvice(nextStep, withoutPasswordsInText) };
 }

@@ -79,7 +79,7 @@ describe("declared key material", () => {
 
   function expectRefusal({ writes, steps, blockers }, reason: string): void {
     expect([writes, steps, blockers[0]?.reason]).to.deep.equal([[], [], reason]);
-    const lines = blockers.flatMap(({ message, nextStep }) => [message, nextStep]);
+    const lines = blockers.flatMap(({ message, nextStep }) => [message, String(nextStep)]);
     expectWording(lines.map((line) => line.replace(/sha256:\w+/g, "sha256:ID")));
   }
 

@@ -1,8 +1,7 @@
 // Runs the checks of `doctor --preflight`: would the cluster survive a reboot, or the next upgrade?
 
 import type { Finding } from "../../core/finding";
-import type { JsonValue } from "../../core/json";
-import { withoutPasswords } from "../../core/password";
+import { findingWithoutPasswords } from "../../core/password";
 import type { NodeObservation } from "../../nodes/observation";
 import { type NodeFacts, nodeFacts } from "../node-facts";
 import { checkCertificates } from "./certificates";
@@ -43,7 +42,7 @@ export function findRisks(observations: readonly NodeObservation[], manifestDire
     ...checkWebhooks(nodes),
   ];
   const sorted = ["fault", "note"].flatMap((wanted) => found.filter(({ severity }) => severity === wanted));
-  return withoutPasswords(sorted as unknown as JsonValue) as unknown as readonly Finding[];
+  return sorted.map(findingWithoutPasswords);
 }
 
 function run(check: NodeCheck, node: NodeFacts, nodes: readonly NodeFacts[]): readonly Finding[] {
