@@ -324,7 +324,7 @@ describe("a backup with the same kube-system UID", () => {
   it("is advised to record its CAs with `up` only if an API server is declared", () => {
     const advice = (isEtcdOnly: boolean) =>
       originFindings(backup, { etcd: declare(1), recordedId: undefined, isEtcdOnly, records: [backup] })[0]?.nextStep;
-    expect(advice(false)).to.contain("quorate up");
+    expect(String(advice(false))).to.contain("quorate up");
     expect(advice(true)).to.equal("check that no other cluster uses this store");
   });
 
