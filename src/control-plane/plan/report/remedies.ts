@@ -125,14 +125,14 @@ function orderDataAndKeys(blockers: readonly Blocker[], { controlPlane }: Facts)
   return [first, ...rest, ...keys.map((key) => (replaced.length > 0 ? withRemedy(key, remedy) : key)), ...others];
 }
 
-/** Makes each advised restore put the backup's keys back too. A declared restore does not, so it becomes a fallback. */
+/** Makes each advised restore put the backup's keys back too. A declared restore does not, so it comes later. */
 function withOldKeys(blocker: Blocker, hasBackups: boolean): Blocker {
   const withFiles = <Action extends NextAction>(action: Action): Action => {
     if (action.kind !== "restore" || action.source.kind === "survivor") return action;
     if (action.source.kind === "newest-backup") return { ...action, files: "replace" };
     return hasBackups ? { ...action, files: "replace", filesFrom: "latest" } : action;
   };
-  const isFallback = ({ kind }: NextAction): boolean => kind === "investigate" || kind === "edit-declaration";
+  const isFallback = ({ kind }: NextAction): boolean => !["bring-back", "retire-node", "restore"].includes(kind);
   const actions = actionsOf(blocker).map(withFiles);
   return {
     ...blocker,

@@ -1,6 +1,6 @@
 // Blockers for members that are left unchanged: one for each state that quorate cannot assess or repair.
 
-import { type Advice, advice, quorate } from "../../../core/advice";
+import { type Advice, advice, commandFor, quorate } from "../../../core/advice";
 import { type NextAction, restoreNewestBackup } from "../../../core/next-action";
 import { timeoutAdvice } from "../../../core/probe-timeout";
 import { type AssessedMember, type EtcdMemberState, observedViews } from "../../assessment";
@@ -75,7 +75,7 @@ const refusals: Readonly<Partial<Record<EtcdMemberState, BlockerTemplate>>> = {
 function lostEverythingAdvice({ input: { etcd, views } }: Planning): Advice | undefined {
   const isLost = etcd.restore === undefined && views.every((view) => view.kind === "observed" && isBlank(view.etcd));
   return isLost
-    ? advice`no node has etcd's data: run ${quorate("restore")}, which also puts missing certificates back from the backup`
+    ? advice`no node has etcd's data: run ${commandFor(restoreNewestBackup)}, which also puts missing certificates back from the backup`
     : undefined;
 }
 

@@ -1,0 +1,75 @@
+// `doctor`, `preview` and `up` give one next step for the whole situation, on simulated nodes.
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { expect } from "chai";
+import { parse, stringify } from "yaml";
+import { advance, type Fault, injectFault, openWorldFile } from "../../src/simulator";
+import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
+import { etcdDeclaration, kubeadmWorld } from "../simulator/worlds";
+import { parseErrorOf } from "./shown-command";
+
+const nodes = ["cp-0", "cp-1", "cp-2"];
+const damaged = (node: string): Fault => ({ kind: "member-fault", node, fault: { kind: "etcd-data-damaged", node } });
+const sudoFails = (node: string): Fault => ({ kind: "unreachable", node, level: "sudo", message: "sudo: no tty" });
+const newCas = (node: string): Fault => ({ kind: "authorities-made-anew", node });
+const expired = (node: string): Fault => ({ kind: "certificates-expired", node });
+
+describe("the next step of a stack", function () {
+  this.timeout(120_000);
+  let site: SimulatedControlPlane;
+
+  before(async () => {
+    site = createSimulatedControlPlane("prod");
+    const file = path.join(site.project.folder, "stacks/Pulumi.prod.yaml");
+    const { config } = parse(fs.readFileSync(file, "utf8"));
+    const more = { "quorate:etcd": etcdDeclaration().etcd, "quorate:certificates": {} };
+    fs.writeFileSync(file, stringify({ config: { ...config, ...more } }));
+    await site.project.initStack("prod");
+    expect((await run("up --yes")).next).to.equal(undefined);
+  });
+  after(() => site?.project.remove());
+
+  const run = async (command: string) => JSON.parse((await site.project.run(...command.split(" "), "--json")).output);
+
+  /** Breaks a healthy cluster, and expects the same step from each command. `advice` has all of their next steps. */
+  async function agreed(faults: readonly Fault[], commands = ["doctor", "preview"]) {
+    const world = advance(faults.reduce(injectFault, kubeadmWorld(3)), 120);
+    await openWorldFile(site.world).change(() => ({ world, result: undefined }));
+    const results = [];
+    for (const command of commands) results.push(await run(command));
+    for (const { next } of results) expect(next).to.deep.equal(results[0].next);
+    const advised = results.flatMap(({ findings, blockers }) => [...findings, ...blockers]);
+    const advice = JSON.stringify(advised.map(({ nextStep, nextActions }) => [nextStep, nextActions]));
+    return { next: results[0].next, results, advice };
+  }
+
+  it("is only the sudo fix, also if the quorum depends on that node", async () => {
+    const { next, advice } = await agreed([sudoFails("cp-1"), damaged("cp-2")]);
+    expect(next.nextActions).to.deep.equal([{ kind: "fix-node", node: "cp-1", problem: "settings" }]);
+    expect(advice).not.to.match(/retire|bring|quorate restore/);
+  });
+
+  it("is the restore after a lost quorum, and doctor's finding has the blocker's code and actions", async () => {
+    const { next, results } = await agreed([damaged("cp-1"), damaged("cp-2")], ["doctor", "preview", "up --yes"]);
+    const [{ reason: code, nextStep, nextActions }] = results[1].blockers;
+    expect(code).to.equal("etcd-quorum-lost");
+    expect(nextActions).to.deep.include({ kind: "restore", source: { kind: "survivor", node: "cp-0" } });
+    for (const found of [next, results[0].findings[0]]) expect(found).to.deep.include({ code, nextStep, nextActions });
+  });
+
+  it("is `up` if the plan renews the certificates", async () => {
+    const { next, advice } = await agreed(nodes.map(expired));
+    expect(next.nextActions).to.deep.equal([{ kind: "up" }]);
+    expect(advice).not.to.contain("quorate:certificates: {}");
+    expect((await run("preview --node cp-1")).next.nextStep).to.equal("run `quorate up --node cp-1`");
+  });
+
+  it("is the old CA, and no renewal, if a CA was replaced too", async () => {
+    const { next, advice } = await agreed([...nodes.map(newCas), ...nodes.map(expired)]);
+    expect(next.code).to.equal("certificates-ca-replaced");
+    expect(advice).not.to.match(/quorate:certificates: {}|certs renew/);
+    const [, command] = /`quorate ([^`]+)`/.exec(next.nextStep);
+    expect(parseErrorOf({ text: `${command} --yes`, isWhole: true })).to.equal(undefined);
+  });
+});
