@@ -60,6 +60,10 @@ export const recoveryConfig = z.strictObject({
     .boolean()
     .optional()
     .describe("Accept a backup whose members are not the inventory's etcd hosts. Default: false."),
+  accept: z
+    .array(z.string())
+    .optional()
+    .describe("The IDs of the risks that `up` may take, as its refusals print them. Default: none."),
   extraVars: z.array(filePath).optional().describe("Variables files that you pass to Ansible with `-e @FILE`."),
   kubesprayDirectory: filePath.optional().describe("The kubespray (or tacoplay) checkout that will run the recovery."),
   kubesprayVersion: z

@@ -28,6 +28,11 @@ export const core: readonly CoreEntry[] = [
     only: /two machines return with the old one \(etcd 3\.5\)/,
   },
   { name: "a backup and a restore", file: "real/lab/restore.test.ts", only: /etcd 3\.5 .* restores wiped nodes/ },
+  {
+    name: "a restore of another cluster's snapshot",
+    file: "real/lab/restore-consent.test.ts",
+    only: /keeps a survivor/,
+  },
   { name: "a node's declared files", file: "real/lab/node-files.test.ts", only: /six of them would be fatal/ },
   { name: "an unusual etcd layout", file: "real/lab/layouts.test.ts", only: /^the hard layout/ },
   { name: "the example programs", file: "stacks/examples.test.ts" },

@@ -238,6 +238,9 @@ describe("source files", () => {
       "src/control-plane/plan/holds/apply.ts without",
       // Sorts the steps and keeps all of them.
       "src/control-plane/plan/propose/etcd.ts joinEtcd",
+      // Propose a restore's plan in the place of the repairs, before the gate.
+      "src/control-plane/plan/restore/propose.ts withSteps",
+      "src/control-plane/plan/restore/propose.ts proposeWrites",
       // Finds the steps that holdUnrelatedToUndo lets through.
       "src/control-plane/plan/undo/etcd.ts limitToRestarts",
     ]);

@@ -67,7 +67,7 @@ export const restoreReasons = {
       "The data to restore may be from another cluster, or undeclared voters could keep the old cluster running.",
     cause:
       "Its members or its kube-system namespace are not the stack's. The machines may also have new names or addresses.",
-    act: "Check the stack and the source. If they are right, pass --other-cluster; in a declared restore, set `otherCluster: true`.",
+    act: "Check the stack and the source. If they are right, accept the risk that the refusal names.",
   },
   "restore-access-denied": {
     meaning: "The snapshot has etcd's authentication enabled, and would deny Quorate's requests.",

@@ -4,6 +4,7 @@
 import type { KubeSystem } from "./kube-system";
 import type { MemberId } from "./member-id";
 import type { EtcdAlarm, EtcdMember, EtcdObservation } from "./observation";
+import type { SourceComparison } from "./source-comparison";
 import type { EtcdVariant } from "./variant";
 
 /** The result of observing etcd on one node. */
@@ -75,6 +76,8 @@ export interface EtcdHistory {
   /** The peer URLs of the voters in the last recorded run. */
   readonly lastPeerUrls?: readonly string[];
   readonly backups: readonly EtcdBackup[];
+  /** Absent unless a restore is pending on real nodes. */
+  readonly sourceComparison?: SourceComparison | undefined;
   /** Copies of data that differed between members. Absent: none. */
   readonly variants?: readonly EtcdVariant[] | undefined;
   /** Directory on the operator's machine for collected snapshots. Default: the working directory. */

@@ -313,6 +313,7 @@ export class RecoveryInventory extends resourceClass<RecoveryInventoryArgs, Reco
   "backupPolicy",
   "identity",
   "otherCluster",
+  "accept",
   "extraVars",
   "kubesprayDirectory",
   "kubesprayVersion",
@@ -365,6 +366,8 @@ export interface RecoveryInventoryArgs {
   readonly identity?: pulumi.Input<string>;
   /** Accept a backup whose members are not the inventory's etcd hosts. Default: false. */
   readonly otherCluster?: pulumi.Input<boolean>;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The site's own `-e @FILE` files, under the kubespray tree or the program's directory. */
   readonly extraVars?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The kubespray (or tacoplay) tree that will be used. */
@@ -419,6 +422,8 @@ export interface RecoveryInventoryOutputs {
   readonly identity: pulumi.Output<string | undefined>;
   /** Accept a backup whose members are not the inventory's etcd hosts. Default: false. */
   readonly otherCluster: pulumi.Output<boolean | undefined>;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** The site's own `-e @FILE` files, under the kubespray tree or the program's directory. */
   readonly extraVars: pulumi.Output<readonly string[]>;
   /** The kubespray (or tacoplay) tree that will be used. */

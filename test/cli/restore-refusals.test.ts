@@ -9,6 +9,7 @@ import { directoryStore } from "../../src/backup/stores/directory";
 import type { RestoreOptions } from "../../src/cli/restore/options";
 import { restoreFrom } from "../../src/cli/restore/run";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
+import { sourceConsents } from "../../src/runs/backup/source";
 import type { RestoreSession } from "../../src/runs/restore/session";
 import { openSource, sourceBackup } from "../../src/runs/restore/source";
 import { advance, type Fault, injectFault, observeNode } from "../../src/simulator";
@@ -111,6 +112,23 @@ describe("a restore", () => {
 
   it("refuses a snapshot with other members [guard: restore-other-clusters-snapshot]", async () => {
     await expectRejection(openSnapshotAt(900, ["other-0"]), "blocked");
+  });
+
+  it("does not take the consent for a lost machine as one for another cluster's snapshot", async () => {
+    const risksOf = (members: readonly string[], more = {}) =>
+      openSnapshotAt(900, members, more).then(
+        () => [],
+        (error) => error.risks,
+      );
+    const [gone, ...others] = await risksOf(["cp-0", "cp-1"]);
+    expect([gone.kind, others]).to.deep.equal(["member-gone", []]);
+    const kindsOf = async (...args) => (await risksOf(...args)).map(({ kind }) => kind);
+    expect((await openSnapshotAt(900, ["cp-0", "cp-1"], { accept: [gone.id] })).kind).to.equal("snapshot");
+    expect(await kindsOf(["cp-0", "cp-2"], { accept: [gone.id] })).to.deep.equal(["member-gone"]);
+    expect(await kindsOf(["other-0"], { accept: [gone.id] })).to.deep.equal(["other-members"]);
+    const consents = sourceConsents({ otherCluster: true });
+    await openSnapshotAt(900, ["other-0"], { consents });
+    expect(consents.accepted.map(({ kind, by }) => [kind, by])).to.deep.equal([["other-members", "--other-cluster"]]);
   });
 
   it("without a project refuses a snapshot with a member on another node [guard: restore-with-nodes-left-out]", async () => {

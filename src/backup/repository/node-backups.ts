@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { type Advice, advice, quorate } from "../../core/advice";
+import type { Consents } from "../../core/consent";
 import { inputError } from "../../core/errors";
 import { parsedJson } from "../../core/json";
 import { quoteWord } from "../../core/quote";
@@ -34,6 +35,8 @@ export interface BackupSecrets {
   readonly passphrase?: string | undefined;
   /** Accepts an encrypted backup of the first release, which has no seal. */
   readonly isUnsealed?: boolean | undefined;
+  /** Absent if the command has no --accept. */
+  readonly consents?: Consents | undefined;
   /** The passphrase may be meant for another backup that the same command opens. */
   readonly isPassphraseOptional?: boolean | undefined;
 }
@@ -150,7 +153,8 @@ async function hintFor(folder: string): Promise<Advice> {
 export async function authenticate(backup: NodeBackup, secrets: BackupSecrets): Promise<NodeBackup> {
   const { passphrase, isUnsealed = false, isPassphraseOptional = false } = secrets;
   if (isPassphraseOptional && (backup.kind === "policy" || !backup.record.isEncrypted)) return backup;
-  if (backup.kind === "stack") return { ...backup, record: await verifyRecord(backup, passphrase, isUnsealed) };
+  if (backup.kind === "stack")
+    return { ...backup, record: await verifyRecord(backup, passphrase, isUnsealed, secrets.consents) };
   // guard: passphrase-for-policy-backup
   if (passphrase !== undefined)
     throw inputError(`a passphrase was given, but backup ${backup.id} belongs to a backup policy`, {

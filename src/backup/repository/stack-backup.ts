@@ -6,6 +6,9 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { localFiles } from "../../adapters/local-files";
+import { advice } from "../../core/advice";
+import { Consents } from "../../core/consent";
+import { requireAccepted } from "../../core/consent/require";
 import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import type { BackupFile, BackupRecord } from "../backup";
@@ -23,7 +26,8 @@ export interface StackBackup {
 export async function verifyRecord(
   { folder, record }: StackBackup,
   passphrase: string | undefined,
-  isUnsealed: boolean,
+  unsealed: boolean,
+  consents?: Consents,
 ): Promise<BackupRecord> {
   if (passphrase === undefined) return record;
   // guard: restore-pki-unencrypted-backup
@@ -38,11 +42,15 @@ export async function verifyRecord(
       hint: "check the passphrase; if it is correct, do not trust this backup and use another one",
     });
   if (sealed !== "unsealed") return sealed;
-  if (isUnsealed) return record;
+  const summary = `use the backup of ${record.takenAt}, whose origin cannot be verified`;
+  const risk = { kind: "unsealed-backup", where: "", facts: { source: JSON.stringify(record) }, summary } as const;
   // guard: restore-pki-without-seal
-  throw inputError(`cannot verify the origin of the backup in ${folder}: backup.json.seal not found`, {
-    hint: "use a newer backup, or add --unsealed if an older quorate version created this one and no other user can write to the directory",
-  });
+  requireAccepted((consents ?? new Consents()).withRestore({ unsealed }), [risk], (accept) =>
+    inputError(`cannot verify the origin of the backup in ${folder}: backup.json.seal not found`, {
+      hint: advice`use a newer backup, or ${consents === undefined ? "add --unsealed" : accept} if an older quorate version created this one and no other user can write to the directory`,
+    }),
+  );
+  return record;
 }
 
 export function missingPassphrase() {

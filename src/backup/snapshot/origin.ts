@@ -14,7 +14,7 @@ import { readSnapshotMembers, type SnapshotMembers } from "./members";
  */
 export type SnapshotOrigin = "recorded" | "earlier" | "foreign";
 
-/** The maximum number of member IDs that `hasFounders` accepts. It hashes every subset of them, which takes exponential time. */
+/** The maximum number of member IDs that `hasClusterId` accepts. It hashes every subset of them, which takes exponential time. */
 const idsMax = 12;
 
 export function originOf(
@@ -32,9 +32,8 @@ export function originOf(
       !listed.includes(member) &&
       snapshot.members.some(({ name, peerUrls }) => name !== "" && isListedAt(peerUrls, member)),
   );
-  const ids = [...snapshot.members.map(({ id }) => id), ...snapshot.removedIds];
   const mayShareId = listed.length === 0 && isRenamed;
-  if (recorded !== undefined && !mayShareId && hasFounders(ids, recorded)) return "recorded";
+  if (recorded !== undefined && !mayShareId && hasClusterId(snapshot, recorded)) return "recorded";
   // One matching member is not enough, because a machine may have moved from one cluster to another.
   const isMostOfEither = listed.length >= majorityOf(declared.length) || listed.length === snapshot.members.length;
   return listed.length > 0 && isMostOfEither && !isRenamed ? "earlier" : "foreign";
@@ -42,10 +41,11 @@ export function originOf(
 
 /**
  * Checks whether some subset of the member IDs hashes to `clusterId`. A cluster ID is the hash of the founding members' IDs. A snapshot
- * still contains those IDs, because etcd keeps the ID of every member it has had.
+ * still contains those IDs, because etcd keeps the ID of every member it has had. Returns undefined if it has none, or too many.
  */
-function hasFounders(ids: readonly MemberId[], clusterId: MemberId): boolean {
-  if (ids.length > idsMax) return false;
+export function hasClusterId({ members, removedIds }: SnapshotMembers, clusterId: MemberId): boolean | undefined {
+  const ids = [...members.map(({ id }) => id), ...removedIds];
+  if (members.length === 0 || ids.length > idsMax) return undefined;
   for (let subset = 1; subset < 2 ** ids.length; subset += 1) {
     if (clusterIdOf(ids.filter((_, index) => (subset >> index) & 1)) === clusterId) return true;
   }

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
 import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
 import { type Advice, advice, quorate } from "../../core/advice";
+import type { Consents } from "../../core/consent";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { findingSentence, nextStepLine } from "../../core/finding-text";
@@ -44,7 +45,7 @@ export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions, P
   /** Default: refuse. */
   readonly ifBroken?: BrokenClusterMode;
   /** If true, members on other machines are taken to be gone. */
-  readonly otherCluster?: boolean;
+  readonly consents?: Consents;
   /** Default: the nodes that the options name are observed. */
   readonly seen?: DiscoveredControlPlane;
 }
@@ -138,7 +139,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   if (options.etcd) refuseUnknownEtcd(seen, options.ifBroken === "restore");
   const health = captureByHealth(seen, options.ifBroken);
   const isVerified = Object.keys(health.unverified).length === 0;
-  if (!isVerified && options.etcd && options.otherCluster !== true) refuseLeftOutMembers(seen, options.ifBroken);
+  if (!isVerified && options.etcd) refuseLeftOutMembers(seen, options.consents);
   const recovery = options.etcd && seen.etcd.kind === "seen" ? checkDiscoveredRecovery(seen) : undefined;
   const found = { ...settingsOf(options, seen, health), ...deployment?.settings };
   const protection = await captureProtection(

@@ -10,9 +10,10 @@ import type { ChosenBackup } from "../../runs/kubespray/backup";
 import type { BackupSource } from "../../runs/kubespray/source";
 import { findSite, policyOf, type SiteOptions, withSite } from "../backup/site";
 import { type CommandContext, locate } from "../context";
+import { acceptOption } from "../options/accept";
 import { withIdentity } from "../options/identity";
 
-export type BackupOptions = SiteOptions & Pick<BackupSource, "identity" | "otherCluster">;
+export type BackupOptions = SiteOptions & Pick<BackupSource, "identity" | "otherCluster" | "accept">;
 
 export function withBackupOptions(command: Command): Command {
   command
@@ -22,6 +23,7 @@ export function withBackupOptions(command: Command): Command {
     )
     .option("--at <time>", 'like --backup, for the state at this time, such as 14:02, "10m ago" or an ISO 8601 time')
     .option("--files-from <backup>", 'take only the certificates from a Quorate backup: its ID, or "latest"')
+    .addOption(acceptOption())
     .option("--other-cluster", "accept a backup whose members are not the inventory's etcd hosts");
   return withIdentity(withSite(command));
 }
@@ -37,7 +39,7 @@ export async function findBackupSource(
       hint: "--backup and --at supply the data and the certificates; for only the certificates, pass either --files-from or --pki-backup",
     });
   if (!usesBackup(options)) {
-    const unused = (["identity", "stack", "controlPlane", "otherCluster"] as const).find(
+    const unused = (["identity", "stack", "controlPlane", "otherCluster", "accept"] as const).find(
       (name) => options[name] !== undefined,
     );
     if (unused === undefined) return undefined;

@@ -4,6 +4,7 @@
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { acceptedField } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import { findEarlierRecoveries } from "../../kubespray/derive/earlier-recovery";
 import { deriveRecovery } from "../../kubespray/prove/recovery";
@@ -24,6 +25,7 @@ import { findAnsibleFault } from "../../runs/kubespray/ansible-version";
 import type { ChosenBackup } from "../../runs/kubespray/backup";
 import { type ObserveSite, observeSite } from "../../runs/kubespray/observe-site";
 import { type BackupSource, type Proven, withBackupAdvice } from "../../runs/kubespray/source";
+import { consentLines, openWithConsent } from "../backup/source-consents";
 import { type CommandContext, renderResult, runCommand } from "../context";
 import { OldSpelling } from "../options/old-spelling";
 import { collectInOrder, repeatable, union } from "../options/repeated";
@@ -134,11 +136,17 @@ async function runInventory(given: InventoryOptions, context: CommandContext, ob
     ansibleFault === undefined
       ? derived
       : { kind: "refused", violations: [...(derived.kind === "refused" ? derived.violations : []), ansibleFault] };
-  const backup = result.kind === "proven" ? await write(order, result, source) : undefined;
+  const { opened: backup, accepted } = await openWithConsent(context, "inventory", options, async (consents) =>
+    result.kind === "proven" ? write(order, result, source && { ...source, consents }) : undefined,
+  );
+  for (const line of backup ? consentLines(options.accept, accepted) : []) context.stderr.write(`${line}\n`);
   if (result.kind === "proven" && earlierFolder !== undefined && earlier?.attempt !== 0)
     removeDecrypted(earlierFolder, request);
   if (options.json === true)
-    writeData(context.stdout, renderResult(resultOf(result, folder, site.inventory.path, backup)));
+    writeData(
+      context.stdout,
+      renderResult({ ...resultOf(result, folder, site.inventory.path, backup), ...acceptedField(accepted) }),
+    );
   else if (result.kind === "proven") writeData(context.stdout, proofText(result, folder, backup));
   else context.stderr.write(refusalText(result, site.inventory.path));
   return result.kind === "proven" ? exitCodes.asWanted : exitCodes.blocked;

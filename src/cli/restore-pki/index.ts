@@ -15,12 +15,14 @@ import { knownCas } from "../../control-plane/plan/certificates/declared-credent
 import { renderStep } from "../../control-plane/text/step-command";
 import { inputError } from "../../core/errors";
 import { withVerboseSetting } from "../../core/verbose";
-import { backupPlaces, dataSources, type SourceOptions } from "../../runs/backup/source";
+import { backupPlaces, dataSources, type SourceOptions, sourceConsents } from "../../runs/backup/source";
 import { openNodes } from "../../runs/open/real-nodes";
 import { chooseBackup, fetchArchive, sharedCasOf } from "../../runs/restore/pki-source";
 import { findSite, type SiteOptions, withSite } from "../backup/site";
+import { consentLines, openWithConsent } from "../backup/source-consents";
 import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, collect } from "../context";
+import { acceptOption } from "../options/accept";
 import { controlPlaneOfNodes } from "../options/nodes";
 import { OldSpelling } from "../options/old-spelling";
 import { writeData } from "../screen";
@@ -58,6 +60,7 @@ export function register(program: Command, context: CommandContext): void {
       "--replace-authorities",
       "if the node has generated new CAs: archive them and restore the CAs from the backup; `quorate up` then reissues the other certificates",
     )
+    .addOption(acceptOption())
     .option("--ssh-config <file>", "ssh config file to use instead of your own")
     .option("-y, --yes", "has no effect, because this command asks no question")
     .option("--preview-only", "print the commands that would run on the node, and change nothing")
@@ -66,7 +69,13 @@ export function register(program: Command, context: CommandContext): void {
       "after",
       "\nExamples:\n  quorate restore-pki -n cp-0 --replace-authorities\n  quorate restore-pki -n taco-m1=root@10.0.0.11 --backup /srv/backups/20261121T101500Z",
     )
-    .action((options: RestoreOptions) => withVerboseSetting(context.env, () => restorePki(context, options)));
+    .action((options: RestoreOptions) =>
+      withVerboseSetting(context.env, async () => {
+        await openWithConsent(context, "restore-pki", options, (consents) =>
+          restorePki(context, { ...options, consents }),
+        );
+      }),
+    );
 }
 
 async function restorePki(context: CommandContext, options: RestoreOptions): Promise<void> {
@@ -102,6 +111,10 @@ async function restorePki(context: CommandContext, options: RestoreOptions): Pro
   try {
     const archive = await openArchive(backup, wanted.node, secrets, { ...options, needsSharedCas }, directory.path);
     const restore: PkiRestore = { ...selection, ...archive };
+    const consents = sourceConsents(options);
+    const summary = "replace the node's CAs with those of the backup";
+    if (isReplacing) consents.accepts({ kind: "replace-files", where: node, facts: { source: backup.id }, summary });
+    for (const line of consentLines(options.accept, consents.accepted)) context.stderr.write(`${line}\n`);
     if (options.previewOnly === true) {
       writeData(process.stdout, renderStep(restorePkiStep(restore)));
       return;

@@ -1,11 +1,13 @@
 // Defines `quorate restore`, which rebuilds etcd from a backup, a point in time, a surviving member or a snapshot file.
 
 import { type Command, Option } from "commander";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { withSite } from "../backup/site";
 import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, locate, runCommand } from "../context";
+import { acceptOption } from "../options/accept";
 import { hasNodeOptions, withNodes } from "../options/nodes";
 import { probeTimeoutOption } from "../options/probe-timeout";
 import type { ProjectlessOptions, RestoreOptions } from "./options";
@@ -35,8 +37,9 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--survivor <node>", "restore from the data that this node still has")
     .option("--snapshot <file>", "restore this etcd snapshot, gzipped snapshot or copy of member/snap/db")
     .option("--data-dir <node:dir>", "restore an unused etcd data directory on a node, such as member.bak")
+    .addOption(acceptOption())
     .option("--roll-back", "replace the data on the nodes even if it is newer or etcd has a quorum")
-    .option("--other-cluster", "accept a source whose members are not the declared ones")
+    .option("--other-cluster", "accept missing members and a source from another cluster; prefer --accept")
     .option("--disable-etcd-auth", "restore the data with etcd's authentication turned off")
     .addOption(
       new Option("--files <which>", "which of a backup's certificates and settings to write to the nodes")
@@ -106,7 +109,7 @@ function checkCombination({ backup, at, survivor, ...options }: RestoreOptions):
     (survivor !== undefined || options.rollBack === true || options.files !== "missing")
   )
     throw inputError("--files-only cannot be combined with --survivor, --roll-back or --files", {
-      hint: "--files-only writes only missing files; to replace a node's CAs, run `quorate restore-pki --replace-authorities -n NODE`",
+      hint: advice`--files-only writes only missing files; to replace a node's CAs, run ${quorate("restore-pki", "--replace-authorities", "-n", "NODE")}`,
     });
   if (survivor !== undefined && options.rollBack === true)
     throw inputError("--roll-back cannot be combined with --survivor", {
@@ -114,7 +117,7 @@ function checkCombination({ backup, at, survivor, ...options }: RestoreOptions):
     });
   if (survivor !== undefined && options.disableEtcdAuth === true)
     throw inputError("--disable-etcd-auth cannot be combined with --survivor", {
-      hint: "write the survivor's data to a file with `quorate salvage`, and restore that with --snapshot",
+      hint: advice`write the survivor's data to a file with ${quorate("salvage")}, and restore that with --snapshot`,
     });
   if (options.filesFrom !== undefined && (snapshot === undefined || options.files === "none"))
     throw inputError("--files-from needs --snapshot or --data-dir, and cannot be combined with --files none", {

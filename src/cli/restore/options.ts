@@ -1,5 +1,6 @@
 // The options of `quorate restore`.
 
+import type { AcceptedRisk } from "../../core/consent/risk";
 import type { RestoreRequest } from "../../runs/restore/session";
 import type { SiteOptions } from "../backup/site";
 import type { NodeOptions } from "../options/nodes";
@@ -8,6 +9,8 @@ import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 export type RestoreOptions = SiteOptions &
   RestoreRequest &
   ProbeTimeoutOptions & {
+    /** The risks that were accepted before the plan. */
+    readonly accepted?: readonly AcceptedRisk[];
     readonly rollBack?: boolean;
     readonly settings?: "declared" | "backup";
     readonly previewOnly?: boolean;

@@ -1,5 +1,6 @@
 // The second half of `quorate restore`: previews and applies the restore with the engine, as `up` does, and checks that it took place.
 
+import { joinAdvice } from "../../core/advice";
 import { countText } from "../../core/count";
 import { blockedError } from "../../core/errors";
 import { nextStepLine } from "../../core/finding-text";
@@ -10,22 +11,24 @@ import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import type { FileComparison } from "../../runs/restore/files";
 import type { NamedRestore } from "../../runs/restore/pending";
-import { keepReplacedData } from "../../runs/restore/replaced-data";
+import { keepReplacedData, requireCopy } from "../../runs/restore/replaced-data";
 import { stackEngine } from "../../stack/choose-engine";
 import { recordedControlPlane } from "../../stack/recorded-control-plane";
 import { commandName, confirm, listenForInterrupts, locate } from "../context";
 import { type DeployOptions, preview, runAndRecord } from "../engine/deploy";
 import { resultOfError } from "../error-result";
-import type { CommandSession } from "./session";
+import type { CommandSession, ObservedCommandSession } from "./session";
 
 export async function restoreEtcd(
-  session: CommandSession,
+  session: ObservedCommandSession,
   restore: EtcdRestore,
   named: NamedRestore,
   currentFile: string | undefined,
 ): Promise<RunResult> {
   const { print } = session;
-  return runPlan(session, { restore }, async (update, signal) => {
+  return runPlan(session, { restore }, async (update, signal, shown) => {
+    // A consent by ID may have come from the prompt, so only the preview shows that this is a rollback.
+    if (restore.source.kind === "snapshot" && isRollBackById(shown)) requireCopy(session, currentFile);
     const replacedData = keepReplacedData(session, restore, currentFile);
     if (replacedData !== undefined) print(`The data from before the restore is saved in ${replacedData}`);
     named.remember();
@@ -53,7 +56,7 @@ type Request = Omit<NonNullable<DeployOptions["restore"]>, "controlPlane">;
 async function runPlan(
   session: CommandSession,
   request: Request,
-  perform: (update: () => Promise<RunResult>, signal: AbortSignal) => Promise<RunResult>,
+  perform: (update: () => Promise<RunResult>, signal: AbortSignal, shown: RunResult) => Promise<RunResult>,
 ): Promise<RunResult> {
   const { context, options, site, print } = session;
   const deployOptions: DeployOptions = {
@@ -83,7 +86,7 @@ async function runPlan(
     if (options.yes !== true && !(await confirm(context, "Do you want to perform this restore?")))
       return declined(session);
     const update = async () => (await runAndRecord(context, deployOptions, engine, "up", signal, before)).result;
-    return await perform(update, signal);
+    return await perform(update, signal, before.result);
   } finally {
     await engine.close();
     stop();
@@ -95,10 +98,8 @@ function hintsFor({ options, site }: CommandSession, { blockers }: RunResult): r
   const has = (code: string): boolean => blockers.some(({ reason }) => reason === code);
   const isFile = (options.snapshot ?? options.dataDir) !== undefined;
   const hints: string[] = [];
-  if (options.survivor === undefined && options.rollBack !== true && has("etcd-restore-source")) {
-    if (!isFile) hints.push("if the members only lack files, run the same command with --files-only");
-    hints.push("to discard the data on the nodes instead, run the same command with --roll-back");
-  }
+  if (options.survivor === undefined && !isFile && options.rollBack !== true && has("etcd-restore-source"))
+    hints.push("if the members only lack files, run the same command with --files-only");
   if (
     isFile &&
     options.filesFrom === undefined &&
@@ -112,7 +113,7 @@ function hintsFor({ options, site }: CommandSession, { blockers }: RunResult): r
 /** Adds the `error` field, which every refusal of this command has. */
 function asRefusal(result: RunResult, hints: readonly string[]): RunResult {
   const problems = result.blockers.map(({ message }) => message);
-  const hint = hints.join("; ") || result.blockers[0]?.nextStep;
+  const hint = joinAdvice([...hints, ...result.blockers.slice(0, 1).map(({ nextStep }) => nextStep)], "; ");
   const error = blockedError(problems[0] ?? result.verdict, problems, { hint });
   return { ...result, error: resultOfError("restore", error, result.exitCode).error };
 }
@@ -129,10 +130,15 @@ function withoutLostFileErrors(result: RunResult): RunResult {
 function asRestorePreview({ options, etcd }: CommandSession, result: RunResult): RunResult {
   // The planner counts the members that a rollback replaces as down, although they may be healthy.
   const findings = result.findings.filter(({ kind }) => kind !== "etcd-member");
-  const shown = options.rollBack === true ? { ...result, nodes: [], clusters: [], findings } : result;
+  const shown =
+    options.rollBack === true || isRollBackById(result) ? { ...result, nodes: [], clusters: [], findings } : result;
   if (result.exitCode !== exitCodes.asWanted || options.filesOnly === true) return shown;
   const joins = Object.keys(etcd.members).length > 1 ? "; any missing member then joins, one at a time" : "";
   return { ...shown, verdict: `The restore would start with ${countText(result.plan.length, "step")}${joins}.` };
+}
+
+function isRollBackById({ accepted = [] }: RunResult): boolean {
+  return accepted.some(({ kind, by }) => kind === "discard-data" && by === "accept");
 }
 
 function cancelledLine({ retry }: CommandSession): string {

@@ -1,13 +1,15 @@
 // Implements `quorate restore`: checks the source, shows what the restore costs, and then runs the same preview, confirmation and update
 // as `up`, with a restore that is declared for this run only.
 
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
 import { withRetiredNodes } from "../../control-plane/change-members";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { hasRestoredData } from "../../control-plane/plan/restore/request";
+import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
+import { acceptedField } from "../../core/consent/ids";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { errorText, nextStepLine } from "../../core/finding-text";
 import { printable } from "../../core/printable";
@@ -36,9 +38,11 @@ import { requireSnapshotAccess, survivorAccessWarnings } from "../../runs/restor
 import { type FileComparison, noFiles } from "../../runs/restore/files";
 import { nameRestore } from "../../runs/restore/pending";
 import { blockerOf, refusal } from "../../runs/restore/refusal";
+import { requireCopy } from "../../runs/restore/replaced-data";
 import { openSource, type RestoreData, requestedPoint, retryAdvice } from "../../runs/restore/source";
 import { stackEngine } from "../../stack/choose-engine";
 import { findSite } from "../backup/site";
+import { openWithConsent } from "../backup/source-consents";
 import { type CommandContext, locate, renderResult, requireConsent } from "../context";
 import { checkWritable } from "../engine/run-log";
 import { resultOfError } from "../error-result";
@@ -73,7 +77,7 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
   const { etcd } = site.controlPlane;
   if (etcd === undefined)
     throw inputError(`${site.resource} declares no etcd cluster`, {
-      hint: "set quorate:etcd in the stack config file",
+      hint: advice`set ${bareKey("etcd")} in ${declarationFile}`,
     });
   const print = (...lines: readonly string[]): void => {
     if (options.json !== true && lines.length > 0) context.stdout.write(`${printable(lines.join("\n"))}\n`);
@@ -94,8 +98,15 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
       retry: retryAdvice(point),
       print,
     };
-    source = await openSource(session, point);
-    result = await restoreFrom(session, source);
+    const asked = { ...options, accept: [...(site.controlPlane.accept ?? []), ...(options.accept ?? [])] };
+    const { opened, accept, accepted } = await openWithConsent(context, "restore", asked, (consents) => {
+      // A refused attempt has left its copy of the source.
+      for (const name of readdirSync(directory.path)) rmSync(resolve(directory.path, name), { recursive: true });
+      return openSource({ ...session, options: { ...options, consents } }, point);
+    });
+    source = opened;
+    const consented = { accept, ...acceptedField([...(options.accepted ?? []), ...accepted]) };
+    result = await restoreFrom({ ...session, options: { ...options, ...consented } }, source);
   } catch (error) {
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;
     const blocker = blockerOf(error);
@@ -152,26 +163,25 @@ export async function restoreFrom(opened: CommandSession, source: RestoreData): 
   if (!isUnderWay && source.kind === "survivor") cost = await costOfSurvivor(session, source.node);
   if (!isUnderWay && source.kind === "snapshot") cost = await costOfSnapshot(session, source, files.encryptionKeys);
   print("", ...cost.notes, ...(cost.diff === undefined ? [] : [renderRestoreCost(cost.diff)]), "");
-  const advice = isUnderWay || source.kind === "survivor" ? [] : [...salvageAdvice(session)];
-  if (!isUnderWay && source.kind === "survivor") advice.push(...survivorAccessWarnings(session, source.node));
-  const stored = source.kind === "snapshot" ? await highestStoredRevision(session, advice) : undefined;
+  const cautions = isUnderWay || source.kind === "survivor" ? [] : [...salvageAdvice(session)];
+  if (!isUnderWay && source.kind === "survivor") cautions.push(...survivorAccessWarnings(session, source.node));
+  const stored = source.kind === "snapshot" ? await highestStoredRevision(session, cautions) : undefined;
   const revision = source.kind === "snapshot" ? source.keys.revision : 0;
   // guard: restore-directory-behind-backup
   if (options.dataDir !== undefined && !isUnderWay && (stored ?? 0) > revision)
     throw refusal("restore-source-behind", {
       message: `${options.dataDir} is at revision ${revision}, but a backup has revision ${stored}`,
-      nextStep:
-        "remove --data-dir to restore the newest backup; to use the directory anyway, copy it to this machine and run `quorate salvage` on it",
+      nextStep: advice`remove --data-dir to restore the newest backup; to use the directory anyway, copy it to this machine and run ${quorate("salvage")} on it`,
     });
   if (options.dataDir !== undefined && !isUnderWay && source.kind === "snapshot")
-    advice.push(...(await compareWithPeers(session, options.dataDir, source.keys)));
-  if (advice.length > 0) print(...advice, "");
+    cautions.push(...(await compareWithPeers(session, options.dataDir, source.keys)));
+  if (cautions.length > 0) print(...cautions, "");
 
   const knownRevisions = [stored, cost.diff?.fromRevision].filter((revision) => revision !== undefined);
   const declared = declare(session, named.name, source, knownRevisions, files);
   if (source.kind === "snapshot" && !isUnderWay) requireSnapshotAccess(session, source.file);
   // guard: roll-back-without-copy
-  if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);
+  if (options.rollBack === true && !isUnderWay) requireCopy(session, cost.currentFile);
   if (lines.length > 0) print(...lines, "");
 
   const details = {
@@ -179,7 +189,7 @@ export async function restoreFrom(opened: CommandSession, source: RestoreData): 
     cost: { notes: cost.notes, groups: groupChanges(cost.diff?.changes ?? []) },
     files: listed,
     settings,
-    warnings: [...warnings, ...advice, ...files.warnings],
+    warnings: [...warnings, ...cautions, ...files.warnings],
   };
   // The engine opens its own connections.
   await nodes.close();
@@ -212,16 +222,4 @@ function declare(
   };
   const snapshot = { kind: "snapshot", file, sha256, revision: keys.revision, aboveRevision } as const;
   return { ...named, source: { ...snapshot, authorities: [...authorities], ...rollBack, ...(files && { files }) } };
-}
-
-/** Refuses to discard a serving cluster of which there is no copy on this machine. */
-function requireCopy({ views }: ObservedCommandSession, { currentFile }: RestoreCost): void {
-  const isServing = observedViews(views).some(({ etcd }) => etcd.read.kind === "seen" && revisionHeldBy(etcd) !== 1);
-  if (!isServing || currentFile !== undefined) return;
-  throw refusal("restore-without-copy", {
-    message: "cannot roll back: no snapshot of the running cluster could be saved first",
-    nextStep:
-      "fix the error above; to roll back without that snapshot, stop etcd on every node and run the command again",
-    nextActions: [{ kind: "retry" }],
-  });
 }

@@ -3,6 +3,7 @@
 import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { planOnce } from "../../control-plane/plan/planner";
 import { withRestore } from "../../control-plane/plan/restore/request";
+import { withAcceptedIds } from "../../core/consent/ids";
 import type { EtcdRestore } from "../../etcd/declaration";
 import type { NodeObservation } from "../../nodes/observation";
 import { compareFiles, type FileComparison } from "../../runs/restore/files";
@@ -37,7 +38,7 @@ export async function settleFiles(
   if (isResumed) print("The interrupted restore continues with the declaration.");
   const history = { ...site.history(), backupFiles: { nodes: files.nodes } };
   const { blockers } = planOnce({
-    controlPlane: withRestore(site.controlPlane, restore),
+    controlPlane: withRestore(withAcceptedIds(site.controlPlane, options.accept), restore),
     observations,
     history,
     request: "data",

@@ -10,8 +10,10 @@ import { quoteWord } from "../../core/quote";
 import { createStack } from "../../engine/stack";
 import { resolveMembers } from "../../etcd/settings";
 import { exitCodes } from "../../reports/text/verdict";
+import { sourceConsents } from "../../runs/backup/source";
 import { type Derivation, deriveControlPlane } from "../../runs/restore/derive";
 import { DerivedProject, derivedStack } from "../../runs/restore/derived-project";
+import { openWithConsent } from "../backup/source-consents";
 import { prepareCapture } from "../capture";
 import { ask, type CommandContext, commandName, hasTerminal, requireConsent } from "../context";
 import { nodeArguments, nodesToExamine } from "../doctor/nodes";
@@ -40,7 +42,12 @@ export async function restoreWithoutProject(
   const unfinished = DerivedProject.findUnfinished(context.env, nodes);
   unfinished?.resume(Date.now());
   if (unfinished !== undefined) print(`Using the declaration of the unfinished restore, in ${unfinished.folder}`, "");
-  const project = unfinished ?? (await writeDerived(context, options, given, nodes, print));
+  const { opened: project, ...consented } = await openWithConsent(
+    context,
+    "restore",
+    options,
+    async (consents) => unfinished ?? writeDerived(context, { ...options, consents }, given, nodes, print),
+  );
   const quorate = commandName(context.env);
   const command = (words: string): string =>
     words.startsWith("restore ")
@@ -48,7 +55,7 @@ export async function restoreWithoutProject(
       : project.commandLine(`${quorate} ${words}`);
   const exitCode = await restore(
     { ...context, env: { ...context.env, ...project.environment } },
-    { ...options, projectDirectory: project.folder, stack: derivedStack, derived: { command } },
+    { ...options, ...consented, projectDirectory: project.folder, stack: derivedStack, derived: { command } },
   );
   const progress = project.progress();
   const mayAsk = progress === "finished" && options.yes !== true && hasTerminal(context);
@@ -64,7 +71,7 @@ export async function restoreWithoutProject(
       "If a step above needs a project, such as `up`, run it in the derived one, like this:",
       `  ${command("preview")}`,
       ...(exitCode === exitCodes.unreachable && progress === "unused"
-        ? ["If a machine is gone for good, leave its node out and pass --other-cluster."]
+        ? ["If a machine is gone for good, leave its node out. The command then names the risk to accept."]
         : []),
     );
   return exitCode;
@@ -95,7 +102,7 @@ async function writeDerived(
       files: false,
       certificates: derivation.getsCaKey ? "always" : true,
       ifBroken: "restore",
-      otherCluster: options.otherCluster === true,
+      consents: sourceConsents(options),
       seen: derivation.seen,
     });
     const { written, doubts } = write();

@@ -11,7 +11,7 @@ import type { ControlPlaneDeclaration } from "../declaration";
 export function findLeftOutMembers(
   { etcd }: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
-): readonly string[] {
+): readonly (readonly string[])[] {
   const views = observedViews(observations.map(viewOf)).map((view) => view.etcd);
   const [newest] = views.toSorted((a, b) => (b.loggedIndex ?? 0) - (a.loggedIndex ?? 0));
   const listed = [...views.flatMap(({ members }) => answered(members) ?? []), ...(newest?.loggedMembers ?? [])];
@@ -19,5 +19,5 @@ export function findLeftOutMembers(
   const others = listed.filter(
     ({ peerUrls, isLearner }) => isLearner !== true && !declared.some((member) => isListedAt(peerUrls, member)),
   );
-  return [...new Set(others.map(({ peerUrls }) => peerUrls.join(", ")))];
+  return [...new Map(others.map(({ peerUrls }) => [peerUrls.join(), peerUrls])).values()];
 }

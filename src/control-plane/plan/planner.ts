@@ -115,7 +115,7 @@ export class Planner {
       // Propose steps.
       () => this.proposeRepairs(observed),
       reportUnobserved,
-      (plan) => (facts.mayRestore ? this.restore.apply(plan, this.inputFor(observed)) : plan),
+      (plan) => (facts.restore ? this.restore.apply(plan, facts.restore, facts.consents) : plan),
       requestApiChecks,
       // Keep the steps that this run may take.
       (plan) => narrowReports(plan, declares, observations),
@@ -140,7 +140,7 @@ export class Planner {
       observations,
       declares,
       onlyNodes,
-      mayRestore: (controlPlane.etcd?.restore ?? request) !== undefined,
+      restore: (controlPlane.etcd?.restore ?? request) && this.inputFor(observed),
       readHistory: () => withRestoredKeys(this.inputFor(observations).history),
       agreed: this.agreed,
       consents: this.newConsents(),
@@ -148,14 +148,15 @@ export class Planner {
   }
 
   private newConsents(): Consents {
-    const { controlPlane, onlyNodes } = this.options;
-    return consentsOf(controlPlane, { lasting: this.lasting, hasTakenBack: this.hasTakenBack, onlyNodes });
+    const { controlPlane, onlyNodes, request } = this.options;
+    const restore = { isCommand: request !== undefined };
+    return consentsOf(controlPlane, { restore, lasting: this.lasting, hasTakenBack: this.hasTakenBack, onlyNodes });
   }
 
   private wordAdvice(plan: Plan): Plan {
-    const { audience, onlyNodes } = this.options;
+    const { audience, onlyNodes, request } = this.options;
     if (audience === "unknown") return plan;
-    const reader = { onlyNodes, ...audience };
+    const reader = { onlyNodes, command: request && "restore", ...audience };
     return { ...plan, blockers: allWorded(plan.blockers, reader), notes: allWorded(plan.notes, reader) };
   }
 

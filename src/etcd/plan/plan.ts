@@ -19,6 +19,7 @@ import { awaitPendingRestarts } from "./members/pending-restarts";
 import { type PlanPart, refuse } from "./plan-part";
 import { expiredCertificateBlocker } from "./preflight";
 import { restoreQuorum, restoreSteps } from "./restore";
+import { withAcceptedRollBack } from "./restore/discarded-data";
 import { restoreGoal } from "./restore/goal";
 import { asChain } from "./step-condition";
 import { requireRestoreTools, requireTools } from "./tools";
@@ -30,7 +31,7 @@ function assess(given: EtcdPlanInput): Planning {
   const merged = withRetiredVoters(given);
   // Ties between nodes are broken by name, whatever order the probes finished in.
   const views = [...merged.views].sort((a, b) => (a.node < b.node ? -1 : 1));
-  const input = { ...merged, views: discardMisroutedAnswers(merged.etcd, views) };
+  const input = withAcceptedRollBack({ ...merged, views: discardMisroutedAnswers(merged.etcd, views) });
   const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
   return planningOf(input, assessment);
 }

@@ -8,6 +8,8 @@ import { captureAsFound } from "../../control-plane/discover/manifests";
 import { findFaults } from "../../control-plane/doctor/findings";
 import { noHistory } from "../../control-plane/plan/propose/etcd";
 import { advice, quorate } from "../../core/advice";
+import { Consents } from "../../core/consent";
+import { requireAccepted } from "../../core/consent/require";
 import { hostUnreachableError, inputError } from "../../core/errors";
 import type { Finding } from "../../core/finding";
 import { findingSentence } from "../../core/finding-text";
@@ -17,6 +19,7 @@ import { printable } from "../../core/printable";
 import { hostOfUrl } from "../../core/url";
 import { startedEmptyNotes } from "../../etcd/plan/assess/unused-data";
 import { viewOf } from "../../etcd/plan/assess/views";
+import { memberGoneRisk } from "../../etcd/plan/restore/member-risks";
 import { observedNode } from "../../nodes/observation";
 import { isControlPlaneRole } from "../../nodes/role";
 
@@ -107,16 +110,19 @@ function captureBroken({ controlPlane, observations }: DiscoveredControlPlane, f
 /** A restore would start a second cluster next to members that the declaration lacks. */
 export function refuseLeftOutMembers(
   { controlPlane, observations }: DiscoveredControlPlane,
-  mode?: BrokenClusterMode,
+  consents?: Consents,
 ): void {
   const others = controlPlane.etcd === undefined ? [] : findLeftOutMembers(controlPlane, observations);
-  const gone =
-    mode === "restore" ? "; if those machines are gone for good, pass --other-cluster" : ", even if they are down";
+  const risks = others.map((urls) => memberGoneRisk(urls));
   // guard: adopt-with-nodes-left-out
   if (others.length > 0)
-    throw inputError("etcd has members that are on none of these nodes, and may still be running", {
-      problems: others.map((urls) => `a member at ${urls}`),
-      hint: `add their nodes with -n${gone}`,
+    requireAccepted(consents ?? new Consents(), risks, (accept) => {
+      const gone =
+        consents === undefined ? ", even if they are down" : advice`; if those machines are gone for good, ${accept}`;
+      return inputError("etcd has members that are on none of these nodes, and may still be running", {
+        problems: others.map((urls) => `a member at ${urls.join(", ")}`),
+        hint: advice`add their nodes with -n${gone}`,
+      });
     });
 }
 

@@ -120,7 +120,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         if (!isToBeShown) cache.keep(controlPlane, clock, observed);
         const scope = { declares: part.declares, onlyNodes: record?.order.nodes };
         const { planner, readBackups } = plannerFor(controlPlane, context, scope);
-        await readBackups(observations, nodes);
+        await readBackups(observed, nodes);
         const { recorded } = planner;
         const checkApi = isWhole ? (seen: readonly NodeObservation[]) => withApiChecks(seen, nodes) : undefined;
         const input = planner.inputFor(observed);

@@ -8,6 +8,7 @@ import { BackupKeySearch } from "../../runs/open/backup-keys";
 import { recordedState, storedSnapshotsOf } from "../../runs/state/etcd-history";
 import type { ResourceContext } from "../resource";
 import { BackupFileComparison } from "./backup-files";
+import { RestoreDataComparison } from "./restore-data";
 
 export function plannerFor(
   controlPlane: ControlPlaneDeclaration,
@@ -17,10 +18,16 @@ export function plannerFor(
   const recorded = recordedState(context.recorded);
   const keys = new BackupKeySearch(controlPlane, process.env);
   const files = new BackupFileComparison(controlPlane, recorded, context.restoreFiles);
+  const data = new RestoreDataComparison(controlPlane, recorded);
   const planner = new Planner({
     controlPlane,
     recorded,
-    listSnapshots: () => ({ ...storedSnapshotsOf(controlPlane, recorded), ...keys.found, ...files.found }),
+    listSnapshots: () => ({
+      ...storedSnapshotsOf(controlPlane, recorded),
+      ...keys.found,
+      ...files.found,
+      ...data.found,
+    }),
     audience: context.audience,
     request: context.restoreFiles === undefined ? context.restore && "data" : "files",
     ...more,
@@ -28,6 +35,7 @@ export function plannerFor(
   /** Call this before each plan. */
   const readBackups = async (observations: readonly NodeObservation[], nodes: NodeAccess): Promise<void> => {
     await Promise.all([keys.update(observations), files.update(observations, nodes)]);
+    await data.update(observations, nodes);
   };
   return { planner, readBackups, files };
 }

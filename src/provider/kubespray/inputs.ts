@@ -5,6 +5,7 @@ import { z } from "zod";
 import { isBackupId } from "../../backup/policy-record";
 import { containsPrivateKey } from "../../backup/private-key";
 import { backupPolicySchema } from "../../control-plane/backup-policy";
+import { acceptSchema } from "../../core/consent/risk";
 import type { JsonObject } from "../../core/json";
 import { type EarlierRecoveries, findEarlierRecoveries } from "../../kubespray/derive/earlier-recovery";
 import { deriveRecovery } from "../../kubespray/prove/recovery";
@@ -98,6 +99,7 @@ export const recoveryInventorySchema = z
       .boolean()
       .optional()
       .describe("Accept a backup whose members are not the inventory's etcd hosts. Default: false."),
+    accept: acceptSchema,
     extraVars: z
       .array(filePath)
       .default([])

@@ -3,6 +3,7 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { acceptedText, withAcceptedIds } from "../../core/consent/ids";
 import { blockedError } from "../../core/errors";
 import type { JsonObject } from "../../core/json";
 import { diffProperties } from "../../core/property-diff";
@@ -161,9 +162,13 @@ async function write(derived: DerivedRecovery, result: Proven, context: Resource
     await setAside();
     writeRecovery(order.folder, result.files, order.site);
   } else {
-    const { summary, warnings } = await backups().writeRecoveryFromBackup(order, result, source, setAside);
+    const {
+      summary,
+      warnings,
+      accepted = [],
+    } = await backups().writeRecoveryFromBackup(order, result, withAcceptedIds(source, context.accept), setAside);
     await context.log("info", ...summary);
-    await context.log("warning", ...warnings);
+    await context.log("warning", ...warnings, ...accepted.map((risk) => `accepted risk: ${acceptedText(risk)}`));
   }
   await context.log(
     "info",
@@ -172,7 +177,7 @@ async function write(derived: DerivedRecovery, result: Proven, context: Resource
 }
 
 /** The inputs that do not affect which hosts are recovered, or from which source. */
-const incidentalInputs = ["programFolder", "unproven", "ansible", "identity", "backupPolicy", "otherCluster"];
+const incidentalInputs = ["programFolder", "unproven", "ansible", "identity", "backupPolicy", "otherCluster", "accept"];
 
 function isSameRequest(inputs: JsonObject, recorded: JsonObject): boolean {
   const names = Object.keys(recoveryInventorySchema.shape).filter((name) => !incidentalInputs.includes(name));

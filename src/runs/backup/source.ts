@@ -13,16 +13,28 @@ import {
 import type { DataRequest, DataSources, OpenedData } from "../../backup/repository/open-data";
 import { backupPolicySchema } from "../../control-plane/backup-policy";
 import { advice, bareKey, declarationFile } from "../../core/advice";
+import { Consents } from "../../core/consent";
+import type { RestoreConsents } from "../../core/consent/restore-facts";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { readUserBytes } from "../../core/user-file";
 import { type IdentityOptions, readIdentities } from "./identity";
 import { parsePoint } from "./point";
 
-export interface SourceOptions extends IdentityOptions {
+export interface ConsentOptions
+  extends Pick<RestoreConsents, "otherCluster" | "unsealed" | "replaceAuthorities" | "disableEtcdAuth" | "files"> {
+  readonly accept?: readonly string[] | undefined;
+  /** Set by a command that takes --accept and lists its accepted risks. */
+  readonly consents?: Consents | undefined;
+}
+
+export function sourceConsents(options: ConsentOptions): Consents {
+  return options.consents ?? new Consents({ accept: options.accept, restore: { ...options, isCommand: true } });
+}
+
+export interface SourceOptions extends IdentityOptions, ConsentOptions {
   readonly store?: string | undefined;
   readonly passphraseFile?: string | undefined;
-  readonly unsealed?: boolean | undefined;
 }
 
 /** Where relative paths start, and the variables that name a key file or an S3 server. */
@@ -116,7 +128,7 @@ function readSecrets(context: Environment, options: SourceOptions): BackupSecret
   const { passphraseFile, unsealed } = options;
   const passphrase =
     passphraseFile === undefined ? undefined : readPassphrase(pathOf(context, options, passphraseFile));
-  return { identities: readIdentities(context, options), passphrase, isUnsealed: unsealed };
+  return { identities: readIdentities(context, options), passphrase, isUnsealed: unsealed, consents: options.consents };
 }
 
 function readPassphrase(file: string): string {

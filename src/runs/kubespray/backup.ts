@@ -9,7 +9,14 @@ import { listPolicyBackups, requireKeyFor } from "../../backup/repository";
 import { readBackupFiles } from "../../backup/repository/backup-files";
 import { openStore } from "../../backup/repository/open-store";
 import { foreignMembers } from "../../backup/snapshot/origin";
+import { advice } from "../../core/advice";
+import { Consents } from "../../core/consent";
+import { acceptedField } from "../../core/consent/ids";
+import { requireAccepted } from "../../core/consent/require";
+import type { AcceptedRisk } from "../../core/consent/risk";
 import { blockedError, isRecoveryError } from "../../core/errors";
+import type { EtcdDeclaration } from "../../etcd/declaration";
+import { otherMembersRisk } from "../../etcd/plan/restore/member-risks";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { controlPlaneOfSite } from "../../kubespray/derive/observed-control-plane";
 import { decryptedPki, decryptedSnapshot, suppliesSnapshot } from "../../kubespray/read/backup-choice";
@@ -31,6 +38,7 @@ export interface ChosenBackup {
   readonly isDataRestored: boolean;
   readonly summary: readonly string[];
   readonly warnings: readonly string[];
+  readonly accepted?: readonly AcceptedRisk[];
 }
 
 /** Removes a half-written recovery directory if this process is killed. */
@@ -92,7 +100,8 @@ async function decrypt(order: LoadedRecoveryOptions, result: Proven, source: Bac
   // Even if only the certificates are used, the snapshot shows their cluster and the encryption keys that it needs.
   const point = await writePoint(opened, await pointOf(source, opened), snapshot);
   const { record, revision } = point;
-  if (source.otherCluster !== true) requireSiteCluster(order, snapshot, record.id);
+  const { accept, otherCluster, consents = new Consents({ accept, restore: { otherCluster } }) } = source;
+  requireSiteCluster(order, snapshot, record.id, consents);
   const files = new Map<string, string>();
   if (suppliesSnapshot(source)) files.set(decryptedSnapshot, snapshot);
   const isDataRestored = suppliesSnapshot(source) && isRestore(result);
@@ -115,7 +124,10 @@ async function decrypt(order: LoadedRecoveryOptions, result: Proven, source: Bac
     warnings.push(...packed.warnings);
   }
   const at = new Date(point.atMs).toISOString();
-  return { files, chosen: { id: record.id, at, revision, isDataRestored, summary, warnings } };
+  return {
+    files,
+    chosen: { id: record.id, at, revision, isDataRestored, summary, warnings, ...acceptedField(consents.accepted) },
+  };
 }
 
 /** Returns the first control-plane host if it is rebuilt, which means that no survivor has the cluster's keys. */
@@ -134,21 +146,28 @@ function encryptedValuesIn(file: string) {
 }
 
 /** The store and the inventory are separate inputs, so they may belong to different clusters. */
-function requireSiteCluster({ site, request, folder }: LoadedRecoveryOptions, snapshot: string, id: string): void {
+function requireSiteCluster(
+  { site, request, folder }: LoadedRecoveryOptions,
+  snapshot: string,
+  id: string,
+  consents: Consents,
+): void {
   if (request.tree === undefined) return;
   let problems: readonly string[];
+  let etcd: EtcdDeclaration | undefined;
   try {
-    problems = foreignMembers(snapshot, controlPlaneOfSite(site, request.tree, { baseFolder: folder }).etcd);
+    etcd = controlPlaneOfSite(site, request.tree, { baseFolder: folder }).etcd;
+    problems = foreignMembers(snapshot, etcd);
   } catch (error) {
     if (!isRecoveryError(error) || error.code !== "input") throw error;
     problems = [error.message];
   }
   if (problems.length === 0) return;
-  throw blockedError(
-    `backup ${id} may be from another cluster: its members could not be matched to the etcd hosts of ${site.inventory.path}`,
-    problems,
-    {
-      hint: "check the stack and the inventory; if this is the right backup, pass --other-cluster (in a stack: otherCluster)",
-    },
+  requireAccepted(consents, [otherMembersRisk(id, etcd)], (accept) =>
+    blockedError(
+      `backup ${id} may be from another cluster: its members could not be matched to the etcd hosts of ${site.inventory.path}`,
+      problems,
+      { hint: advice`check the stack and the inventory; if this is the right backup, ${accept}` },
+    ),
   );
 }

@@ -1,20 +1,21 @@
-// Works out what a restore does to the objects. It compares the source with the data of the newest member that still
-// responds, or else with the newest state in the backup store.
+// Works out what a restore does to the objects. It compares the source with the data of the newest member, running or
+// stopped. If no member has any, it uses the newest state in the backup store.
 
-import { createWriteStream } from "node:fs";
 import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import { saveLiveSnapshot } from "../../backup/create/live-snapshot";
 import { findBackups } from "../../backup/repository/node-backups";
 import { type OpenedData, openData } from "../../backup/repository/open-data";
+import { readStoppedMember, saveMemberSnapshot } from "../../backup/restore/member-data";
 import { newestResponder } from "../../control-plane/plan/restore/request";
 import { isRecoveryError } from "../../core/errors";
+import { knownFields } from "../../core/known-fields";
 import { observedViews } from "../../etcd/assessment";
-import { snapshotError } from "../../etcd/connection";
-import { clusterHeldBy, revisionHeldBy } from "../../etcd/observation";
+import { clusterHeldBy, mayRun, revisionHeldBy } from "../../etcd/observation";
 import { describeUnused, findUnusedData } from "../../etcd/plan/assess/unused-data";
+import { hasUsableData } from "../../etcd/plan/restore/held-data";
+import { isBlank } from "../../etcd/planning";
 import type { KeySpace } from "../../etcd-data/key-space";
-import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
+import { openSnapshot } from "../../etcd-data/snapshot";
 import { diffKeySpaces, type ObjectDiff } from "../../objects/diff";
 import type { EncryptionKeys } from "../../objects/encryption";
 import { zonedTimeText } from "../backup/point";
@@ -46,15 +47,36 @@ export async function costOfSnapshot(
       current.close();
     }
   };
-  const node = newestResponder(session.views);
-  if (node !== undefined) {
-    const cost = await orNote(notes, `Could not read the data on ${node}`, async () => {
-      const currentFile = await saveMemberSnapshot(session, node);
-      const current = openSnapshot(currentFile);
-      return { ...compare(current, `Compared with the data on ${node} (revision ${current.revision}):`), currentFile };
-    });
-    if (cost !== undefined) return cost;
+  const compareOn = (node: string, current: KeySpace): RestoreCost =>
+    compare(current, `Compared with the data on ${node} (revision ${current.revision}):`);
+  const read = <T>(node: string, action: () => Promise<T>) =>
+    orNote(notes, `Could not read the data on ${node}`, action);
+  const { nodes, etcd, directory } = session;
+  const views = observedViews(session.views);
+  const responder = newestResponder(views);
+  const currentFile = responder && (await read(responder, () => saveCurrentData(session, responder)));
+  const saved = knownFields({ currentFile });
+  const [newest] = views
+    .filter((view) => view.node in etcd.members && hasUsableData(view.etcd))
+    .sort((a, b) => (revisionHeldBy(b.etcd) ?? 0) - (revisionHeldBy(a.etcd) ?? 0) || +mayRun(b.etcd) - +mayRun(a.etcd));
+  if (newest !== undefined && newest.etcd.status.kind !== "seen") {
+    const { node } = newest;
+    const use = (keys: KeySpace) => compareOn(node, keys);
+    const cost = await read(node, () => readStoppedMember(nodes, etcd, node, directory, use));
+    if (cost !== undefined) return { ...cost, ...saved };
+  } else if (responder !== undefined && currentFile !== undefined) {
+    const cost = await read(responder, async () => compareOn(responder, openSnapshot(currentFile)));
+    if (cost !== undefined) return { ...cost, ...saved };
   }
+  const unknown =
+    "The data on the nodes was not compared, so the number of objects that will vanish or revert is unknown.";
+  // guard: count-objects-of-unread-data
+  if (newest !== undefined) return { notes: [...notes, unknown], ...saved };
+  const hasRemains = Object.keys(etcd.members).some((node) => {
+    const seen = views.find((view) => view.node === node)?.etcd;
+    return seen === undefined || (!isBlank(seen) && revisionHeldBy(seen) !== 1);
+  });
+  if (hasRemains) notes.push(unknown);
   if (hasStore(session) && source.backup?.isLatest !== true) {
     const cost = await orNote(notes, "Could not read the newest backup", async () => {
       const { keys, origin, close } = await openLatest(session);
@@ -67,6 +89,7 @@ export async function costOfSnapshot(
     });
     if (cost !== undefined) return cost;
   }
+  if (hasRemains) return { notes };
   return compare(
     noKeys,
     "No newer data could be read, so every object is listed as coming back, and later changes cannot be listed.",
@@ -133,7 +156,7 @@ export async function costOfSurvivor(session: ObservedSession, node: string): Pr
       notes.push(
         `The backup store has newer data: revision ${point.keys.revision}, and ${node} has ${revision}. To restore that, remove --survivor.`,
       );
-      const survivor = openSnapshot(await saveMemberSnapshot(session, node));
+      const survivor = openSnapshot(await saveCurrentData(session, node));
       try {
         return diffKeySpaces(point.keys, survivor);
       } finally {
@@ -158,21 +181,8 @@ async function orNote<T>(notes: string[], problem: string, read: () => Promise<T
 }
 
 /** Saves a verified snapshot and returns its path. etcd's API sends one even without a quorum. */
-async function saveMemberSnapshot({ nodes, site, directory }: ObservedSession, node: string): Promise<string> {
+async function saveCurrentData({ nodes, site, directory }: ObservedSession, node: string): Promise<string> {
   const file = join(directory, "current.db");
-  const connection = await nodes.openEtcd?.(node);
-  if (connection === undefined || "kind" in connection) {
-    await saveLiveSnapshot(site.controlPlane, nodes, file);
-    return file;
-  }
-  try {
-    await pipeline(connection.snapshot(), createWriteStream(file, { mode: 0o600 }));
-  } catch (error) {
-    if (isRecoveryError(error)) throw error;
-    throw snapshotError(node, { kind: "failed", failure: "no-answer", message: (error as Error).message });
-  } finally {
-    await connection.close();
-  }
-  verifySnapshotHash(file);
+  if (!(await saveMemberSnapshot(nodes, node, file))) await saveLiveSnapshot(site.controlPlane, nodes, file);
   return file;
 }

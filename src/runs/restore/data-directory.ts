@@ -2,6 +2,7 @@
 
 import { mkdirSync, rmSync } from "node:fs";
 import { join, posix } from "node:path";
+import { advice, quorate } from "../../core/advice";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
 import { observedViews } from "../../etcd/assessment";
@@ -78,8 +79,7 @@ async function readDirectory<T>(session: RestoreSession, given: string, use: (sa
       throw refusal("restore-source-damaged", {
         message: `the data in ${given} is damaged`,
         problems: salvaged.report.database.problems.slice(0, 3),
-        nextStep:
-          "copy the directory to this machine and run `quorate salvage` on it, or remove --data-dir to restore the newest backup",
+        nextStep: advice`copy the directory to this machine and run ${quorate("salvage")} on it, or remove --data-dir to restore the newest backup`,
       });
     return use(salvaged);
   } finally {

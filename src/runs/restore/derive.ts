@@ -10,6 +10,7 @@ import { findInstallations } from "../../control-plane/discover/installations";
 import { findLostPods } from "../../control-plane/discover/manifests";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
 import { lockBlockers } from "../../control-plane/plan/machines/node-blockers";
+import { advice, quorate } from "../../core/advice";
 import { blockedError, inputError } from "../../core/errors";
 import type { Environment } from "../backup/source";
 import { nodeObserver, observeUndeclaredNodes } from "../open/observer";
@@ -36,7 +37,7 @@ export async function deriveControlPlane(
   // guard: derive-during-other-run
   if (locked !== undefined)
     throw blockedError(`cannot derive a declaration while another run changes the nodes: ${locked.message}`, [], {
-      hint: "wait for that run to finish, then run `quorate doctor` again",
+      hint: advice`wait for that run to finish, then run ${quorate("doctor")} again`,
     });
   const isComplete =
     seen.etcd.kind === "seen" &&

@@ -3,6 +3,7 @@
 import type { Blocker } from "../../control-plane/control-plane-plan";
 import type { restoreReasons } from "../../control-plane/restore-reasons";
 import type { Advice } from "../../core/advice";
+import { adviceText, worded } from "../../core/advice";
 import { blockedError, type RecoveryError } from "../../core/errors";
 import type { NextAction } from "../../core/next-action";
 
@@ -18,11 +19,12 @@ const blockers = new WeakMap<Error, Blocker>();
 
 export function refusal(reason: keyof typeof restoreReasons, given: Refusal): RecoveryError {
   const { message, problems = [], nextStep, nextActions = [{ kind: "investigate" }] } = given;
-  const error = blockedError(message, problems, { hint: nextStep });
+  const error = blockedError(message, problems, { hint: adviceText(nextStep, { command: "restore" }) });
   blockers.set(error, { reason, where: "", message, nextStep, nextActions });
   return error;
 }
 
 export function blockerOf(error: RecoveryError): Blocker | undefined {
-  return blockers.get(error);
+  const [blocker, risks] = [blockers.get(error), error.risks ?? []];
+  return blocker && worded({ ...blocker, ...(risks.length > 0 && { risks }) }, { command: "restore" });
 }

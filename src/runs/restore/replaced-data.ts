@@ -4,9 +4,12 @@ import { constants, copyFileSync, existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { storedSnapshotsDirectory } from "../../backup/snapshot/stored";
 import { replaceFile } from "../../core/durable-file";
+import { observedViews } from "../../etcd/assessment";
 import type { EtcdRestore } from "../../etcd/declaration";
+import { revisionHeldBy } from "../../etcd/observation";
 import { openSnapshot } from "../../etcd-data/snapshot";
-import type { RestoreSession } from "./session";
+import { refusal } from "./refusal";
+import type { ObservedSession, RestoreSession } from "./session";
 
 /**
  * Copies the snapshot to a subdirectory, where the planner does not take it for a revision that the restored cluster must reach. A resumed
@@ -43,4 +46,16 @@ function revisionOf(file: string): number {
   } finally {
     keys.close();
   }
+}
+
+/** Refuses to discard a serving cluster of which there is no copy on this machine. */
+export function requireCopy({ views }: ObservedSession, currentFile: string | undefined): void {
+  const isServing = observedViews(views).some(({ etcd }) => etcd.read.kind === "seen" && revisionHeldBy(etcd) !== 1);
+  if (!isServing || currentFile !== undefined) return;
+  throw refusal("restore-without-copy", {
+    message: "cannot roll back: no snapshot of the running cluster could be saved first",
+    nextStep:
+      "fix the error above; to roll back without that snapshot, stop etcd on every node and run the command again",
+    nextActions: [{ kind: "retry" }],
+  });
 }

@@ -17,8 +17,6 @@ export interface RestoreRequest extends SourceOptions {
   readonly snapshot?: string;
   /** NODE:DIR */
   readonly dataDir?: string;
-  readonly otherCluster?: boolean;
-  readonly disableEtcdAuth?: boolean;
   readonly filesFrom?: string;
   readonly filesOnly?: boolean;
   readonly files: FileMode;

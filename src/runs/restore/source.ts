@@ -15,21 +15,16 @@ import {
   type OpenedData,
   openData,
 } from "../../backup/repository/open-data";
-import { readSnapshotMembers } from "../../backup/snapshot/members";
-import { foreignMembers } from "../../backup/snapshot/origin";
+import { advice, quorate } from "../../core/advice";
 import { inputError, unsupportedError } from "../../core/errors";
-import { lacksUid } from "../../etcd/kube-system";
-import { withDeclaredIdentity } from "../../etcd/plan/assess/emptied";
-import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
-import { isListedAt } from "../../etcd/settings";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
 import { parseTime, zonedTimeText } from "../backup/point";
-import { dataSources, located, originText, parseSource } from "../backup/source";
+import { dataSources, located, originText, parseSource, sourceConsents } from "../backup/source";
 import { snapshotOfDirectory } from "./data-directory";
-import { refusal } from "./refusal";
 import type { RestoreRequest, RestoreSession } from "./session";
+import { checkSource } from "./source-risks";
 
 /** What opening a source needs. It includes neither a stack nor nodes. */
 export interface SourceSession extends Pick<RestoreSession, "context" | "options" | "directory"> {
@@ -95,19 +90,36 @@ export async function openSource(session: RestoreSession, point: DataRequest): P
   }
   if (Object.values(site.controlPlane.nodes).some(({ access }) => access.kind === "simulated"))
     throw unsupportedError("cannot restore a backup or a snapshot file: simulated nodes have no etcd data", {
-      hint: "select a stack with real nodes, or practice with `quorate drill lost-all-masters`",
+      hint: advice`select a stack with real nodes, or practice with ${quorate("drill", "lost-all-masters")}`,
     });
   const path = options.dataDir === undefined ? undefined : await snapshotOfDirectory(session, options.dataDir);
   const request = path === undefined ? point : ({ kind: "path", path } as const);
-  const data = checkIdentity(session, await openSnapshotData({ ...session, declared: site.controlPlane }, request));
-  // guard: restore-other-clusters-snapshot
-  if (options.otherCluster !== true) requireOwnCluster(session, data);
-  return options.disableEtcdAuth === true ? withoutAuthentication(session, data) : data;
+  const opened = await openSnapshotData({ ...session, declared: site.controlPlane }, request);
+  try {
+    const data = { ...opened, warnings: [...(opened.warnings ?? []), ...checkSource(session, opened)] };
+    if (options.files === "none")
+      listRequest(session, "unchecked-files", data, "restore without checking the CA and the keys");
+    return options.disableEtcdAuth === true ? withoutAuthentication(session, data) : data;
+  } catch (error) {
+    opened.keys.close();
+    throw error;
+  }
 }
 
-function withoutAuthentication({ directory }: RestoreSession, data: SnapshotData): SnapshotData {
+/** Lists a risk that only its own option causes. */
+function listRequest(
+  { options }: RestoreSession,
+  kind: "unchecked-files" | "disable-etcd-auth",
+  { key }: SnapshotData,
+  summary: string,
+): void {
+  sourceConsents(options).accepts({ kind, where: "", facts: { source: key }, summary });
+}
+
+function withoutAuthentication(session: RestoreSession, data: SnapshotData): SnapshotData {
   if (readRootUsers(data.file) === undefined) return data;
-  const file = join(directory, "without-authentication.db");
+  listRequest(session, "disable-etcd-auth", data, "turn off etcd's authentication");
+  const file = join(session.directory, "without-authentication.db");
   const { sha256 } = writeWithoutAuthentication(data.file, file);
   const warning =
     "etcd's authentication will be off: afterwards, set the passwords with `etcdctl user passwd` and run `etcdctl auth enable`";
@@ -175,60 +187,4 @@ async function filesFrom({ context, options }: SourceSession, sources: DataSourc
     });
   const { backup, warnings } = await findBackup(located(context, options, request), sources);
   return { backup: sourceBackup(backup, sources.secrets, false), warnings };
-}
-
-function compareUids({ etcd, site }: RestoreSession, keys: KeySpace) {
-  const recorded = withDeclaredIdentity(etcd, site.history()).lastKubeSystem;
-  if (recorded === undefined) return undefined;
-  const found = kubeSystemOf(keys.get(kubeSystemKey(etcd)));
-  return { recorded, uid: found.uid ?? "none", isOther: lacksUid(found, recorded) };
-}
-
-/**
- * Refuses a directory with another cluster's data, because `up` offers directories without opening them. Another source only gets a
- * warning: the stack may have been created for the new cluster that the restore replaces.
- */
-function checkIdentity(session: RestoreSession, data: SnapshotData): SnapshotData {
-  const uids = compareUids(session, data.keys);
-  if (uids?.isOther !== true) return data;
-  const message = `the data is from another cluster: the UID of kube-system is ${uids.uid}, but the stack records ${uids.recorded}`;
-  // guard: restore-other-clusters-directory
-  if ((session.options.dataDir ?? session.options.filesOnly) !== undefined && session.options.otherCluster !== true) {
-    data.keys.close();
-    throw refusal("restore-other-cluster", {
-      message,
-      nextStep: "use another directory or a backup; to restore this data anyway, pass --other-cluster",
-    });
-  }
-  return { ...data, warnings: [...(data.warnings ?? []), message] };
-}
-
-function requireOwnCluster(session: RestoreSession, { file, keys }: SnapshotData): void {
-  const { etcd, site, options } = session;
-  // A directory that etcdutl restored with its defaults lists a member at localhost.
-  if (options.dataDir !== undefined && compareUids(session, keys)?.isOther === false) return;
-  const declared = Object.values({ ...etcd.members, ...etcd.retired });
-  // The state has a newer member list than the snapshot.
-  const isUnrecorded = options.derived !== undefined || site.history().lastPeerUrls === undefined;
-  const listed = isUnrecorded ? (readSnapshotMembers(file)?.members ?? []) : [];
-  const others = listed.filter(({ peerUrls }) => !declared.some((member) => isListedAt(peerUrls, member)));
-  // A blank node does not know its peers. They may still serve, next to the restored cluster.
-  // guard: restore-with-nodes-left-out
-  if (others.length > 0 && others.length < listed.length) {
-    keys.close();
-    const problems = others.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`);
-    throw refusal("restore-other-cluster", {
-      message: "the snapshot has members that are on none of these nodes, and may still be running",
-      problems,
-      nextStep: "declare their nodes, or add them with -n; if those machines are gone for good, pass --other-cluster",
-    });
-  }
-  const members = foreignMembers(file, etcd, site.history().lastClusterId);
-  if (members.length === 0) return;
-  keys.close();
-  throw refusal("restore-other-cluster", {
-    message: "the snapshot may be from another cluster: its members are not the declared ones",
-    problems: members,
-    nextStep: "check the stack and the source; if the machines have new names or addresses, pass --other-cluster",
-  });
 }

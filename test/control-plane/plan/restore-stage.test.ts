@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import type { NodeFiles } from "../../../src/control-plane/backup-files";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { planOnce } from "../../../src/control-plane/plan/planner";
+import { Planner, planOnce } from "../../../src/control-plane/plan/planner";
 import { isForecast } from "../../../src/control-plane/step";
 import { observedViews } from "../../../src/etcd/assessment";
 import { heldClusters } from "../../../src/etcd/plan/assess/cluster-identity";
@@ -99,6 +99,26 @@ describe("a restore that replaces a CA", () => {
 });
 
 describe("a rollback", () => {
+  it("runs with the ID that the refusal names, and lists the same risk as --roll-back", () => {
+    const input = inputOf([], {}, { rollsBack: false });
+    const [{ id }] = planOnce(input).blockers[0].risks;
+    const byId = planOnce({ ...input, controlPlane: { ...input.controlPlane, accept: [id] } });
+    const byFlag = planOnce(inputOf([], {}));
+    expect(byId.steps).to.deep.equal(byFlag.steps);
+    expect([...byId.accepted, ...byFlag.accepted].map((risk) => `${risk.id} ${risk.by}`)).to.deep.equal([
+      `${id} accept`,
+      `${id} --roll-back`,
+    ]);
+  });
+
+  it("is stopped by the gate if a planner proposes it without consent [guard: gate-restore-over-data]", () => {
+    const { controlPlane, observations, history } = inputOf([], {}, { rollsBack: false });
+    const parts = { planner: () => planOnce(inputOf([], {})) };
+    const planner = new Planner({ controlPlane, recorded: history, listSnapshots: () => history, parts });
+    const { steps, blockers } = planner.plan(observations);
+    expect([steps, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["etcd-restore-source"]]);
+  });
+
   it("stops nothing if a member's program crashes [guard: start-broken-etcd-program]", () => {
     const edit = (text: string) => text.replace('"tools":{', '"tools":{"brokenServer":"/usr/local/bin/etcd",');
     for (const files of [{}, { missing: [ca] }])
@@ -119,13 +139,13 @@ describe("a rollback", () => {
 
 describe("a restore of one node out of three", () => {
   const killed = (node: string): Fault => ({ kind: "unreachable", node, level: "connect", message: "refused" });
-  function planAlone(request: "data" | undefined, more = {}, recorded = {}) {
+  function planAlone(request: "data" | undefined, more = {}, recorded = {}, accept = []) {
     const world = advance(
       [...wiped.slice(0, 2), killed("cp-1"), killed("cp-2")].reduce(injectFault, kubeadmWorld(3)),
       5,
     );
     const restore = { name: "back", source: { kind: "survivor", node: "cp-0" }, ...more };
-    const controlPlane = etcdDeclaration({ restore }, 1);
+    const controlPlane = { ...etcdDeclaration({ restore }, 1), accept };
     const observations = [observeNode(world, "cp-0", controlPlane)];
     return planOnce({ controlPlane, observations, history: { lastRevision: 2, backups: [], ...recorded }, request });
   }
@@ -140,7 +160,12 @@ describe("a restore of one node out of three", () => {
     for (const request of ["data", undefined] as const) {
       const { steps, blockers } = planAlone(request);
       expect([steps, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["restore-other-cluster"]]);
-      expect(blockers[0].nextStep).to.contain(request ? "--other-cluster" : "etcd.restore.otherCluster");
+      const ids = blockers[0].risks.map(({ id }) => id);
+      expect(planAlone(request, {}, {}, ids.slice(1)).steps).to.deep.equal([]);
+      expect(planAlone(request, {}, {}, ids).blockers).to.deep.equal([]);
+      const by = request ? "--other-cluster" : "etcd.restore.otherCluster";
+      const { accepted } = planAlone(request, { otherCluster: true });
+      expect(accepted.map((risk) => [risk.id, risk.by])).to.deep.equal(ids.map((id) => [id, by]));
       expect(planAlone(request, { otherCluster: true }).steps.map(({ kind }) => kind)).to.include(
         "etcdRestoreSnapshot",
       );

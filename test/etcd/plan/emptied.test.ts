@@ -64,13 +64,13 @@ describe("an emptied etcd", () => {
     expect(plan([original, renamed]).assessment.clusterState.kind).to.equal("healthy");
   });
 
-  it("needs --roll-back once it has accepted writes, as the advice says [guard: restore-over-refilled-cluster]", () => {
+  it("needs consent once it has accepted writes [guard: restore-over-refilled-cluster]", () => {
     const snapshot = { kind: "snapshot", file: "/b.db", sha256: "a".repeat(64), revision: 9000, aboveRevision: 9000 };
     const restoring = (changes: readonly Change[], more: object = {}) =>
       plan(changes, { restore: { name: "night", source: { ...snapshot, ...more } } });
     const refused = restoring([emptied]);
     expect([refused.steps, refused.blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["etcd-restore-source"]]);
-    expect(refused.blockers[0]?.nextStep.toString()).to.contain("`quorate restore --roll-back`");
+    expect(refused.blockers[0]?.risks?.map(({ kind }) => kind)).to.deep.equal(["discard-data"]);
     expect(restoring([emptied], { replacesClusters: [clusterId] }).steps).not.to.be.empty;
 
     const unwritten = [fields({ kubeSystem: {}, keyCount: { kind: "seen", value: 0 } }), status({ revision: 1 })];

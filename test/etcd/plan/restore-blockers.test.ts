@@ -19,6 +19,7 @@ import {
   nodeNames,
   noHistory,
   planInput,
+  service,
   stopped,
   wiped,
 } from "./builders";
@@ -68,8 +69,13 @@ describe("restoreQuorum", () => {
     expectRefusal(restore(survivor, change(lost.with(1, healthy[1]), "cp-1", stoppedAt(1600))));
   });
 
-  it("refuses a snapshot that is behind a serving member [guard: restore-over-newer-serving-member]", () => {
+  it("refuses a snapshot that is behind a serving member", () => {
     expectRefusal(restore(snapshot, lost.with(0, healthyViews(membership(["cp-0"]), ["cp-0"])[0])));
+  });
+
+  it("refuses to replace a stopped member whose revision is unknown [guard: restore-over-unread-data]", () => {
+    const unread = [stopped, data({ offline: undefined }), service({ isPaused: true })];
+    expectRefusal(restore(survivor, change(lost.with(1, healthy[1]), "cp-1", ...unread)));
   });
 
   it("refuses to stop another cluster that is in use [guard: restore-over-other-cluster]", () => {

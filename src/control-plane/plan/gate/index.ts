@@ -7,6 +7,7 @@ import { disturbancesOf, isWait, type Step, stepKind } from "../../step";
 import { awaitsPause } from "../boot/order";
 import type { PassFacts } from "../holds/facts";
 import { noHold, type PlanHold } from "../holds/hold";
+import { restoreHazards } from "../restore/hazards";
 import { dataSwitchHazards } from "./data-switch";
 import type { HazardSource } from "./hazards";
 import { keyHazards } from "./keys";
@@ -16,7 +17,13 @@ import { unprovenHazards } from "./unproven";
 import { unverifiedHazards } from "./unverified";
 
 /** The harms that are known beyond the gate's own two questions: has the step a reason, and does it stop the last copy? */
-const hazardSources: readonly HazardSource[] = [dataSwitchHazards, keyHazards, unprovenHazards, unverifiedHazards];
+const hazardSources: readonly HazardSource[] = [
+  dataSwitchHazards,
+  keyHazards,
+  restoreHazards,
+  unprovenHazards,
+  unverifiedHazards,
+];
 
 // guard: gate
 export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {

@@ -31,8 +31,8 @@ export function standingOf(disturbance: Disturbance, step: Step, plan: Plan, fac
 }
 
 /** A restore that is left in the declaration of a whole cluster is no reason. */
-function isRestoring({ etcd }: Plan, { mayRestore, readHistory }: ScopeFacts): boolean {
-  return mayRestore === true && (etcd?.assessment.quorum === undefined || readHistory?.().backupFiles !== undefined);
+function isRestoring({ etcd }: Plan, { restore, readHistory }: ScopeFacts): boolean {
+  return restore !== undefined && (etcd?.assessment.quorum === undefined || readHistory?.().backupFiles !== undefined);
 }
 
 /** etcd's chain counts the votes itself. The gate asks whether the member or the cluster needs a change at all. */

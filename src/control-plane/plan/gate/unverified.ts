@@ -43,7 +43,7 @@ function ofManifest(node: string, pod: string, { drifts }: Plan, facts: ScopeFac
 // guard: unverified-encryption
 function ofEncryption(node: string, step: Step, facts: ScopeFacts): readonly Hazard<Blocker>[] {
   // A restore restarts every API server, and checks the keys against its data.
-  if (facts.mayRestore === true || step.kind === "etcdStopWriters") return [];
+  if (facts.restore !== undefined || step.kind === "etcdStopWriters") return [];
   const { staticPods, files } = facts.controlPlane.nodes[node] ?? {};
   const path = flaggedPath(staticPods?.[apiServer], encryptionFlag);
   if (path === undefined || files?.[path] !== undefined) return [];

@@ -4,7 +4,6 @@
 
 import { withAccepted } from "../../../core/consent";
 import { invariantError } from "../../../core/errors";
-import { isEtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
 import { holdUnpausedStarts } from "../boot/order";
@@ -12,16 +11,7 @@ import { holdForReplacedCa } from "../certificates/replaced-cas";
 import { holdLaterStages } from "../changes/rollout";
 import { holdRisks } from "../gate";
 import { holdNodeRisks } from "../gate/node";
-import {
-  holdDataChanges,
-  holdForDamagedProgram,
-  holdNeedlessRestore,
-  holdUntilFilesAreLoaded,
-  holdUntilFilesAreWritten,
-  noteUnchecked,
-  type RestoreFacts,
-} from "../restore/rules";
-import { holdBesideUndeclaredQuorum } from "../restore/voters";
+import { holdDataChanges, type RestoreFacts } from "../restore/propose";
 import { holdUnapproved } from "../scope/agreed-plan";
 import { holdIgnored } from "../scope/leave-alone";
 import { holdOtherNodes } from "../scope/limit";
@@ -65,16 +55,8 @@ export const applyCauseRules = planStage<void>([holdDefeated]);
 /** 5. Declared changes that are refused or belong to a later stage of a rollout. */
 export const applyChangeRules = planStage([holdRefusedPods, holdLaterStages]);
 
-/** 6. A restore and its files. */
-export const applyRestoreRules = planStage<RestoreFacts>([
-  holdNeedlessRestore,
-  holdUntilFilesAreWritten,
-  holdUntilFilesAreLoaded,
-  holdDataChanges,
-  holdForDamagedProgram,
-  holdBesideUndeclaredQuorum,
-  noteUnchecked,
-]);
+/** 6. A restore of files alone. */
+export const applyRestoreRules = planStage<RestoreFacts>([holdDataChanges]);
 
 /** 7. Steps that this resource or this run is not allowed to run. */
 export const applyScopeRules = planStage<ScopeFacts>([holdForReplacedCa, holdUndeclared, holdIgnored, holdOtherNodes]);
@@ -138,10 +120,6 @@ function planStage<Facts>(rules: readonly ((plan: Plan, facts: Facts) => PlanHol
 
 function applyHold(plan: Plan, hold: PlanHold): Plan {
   const { blockers = [], notes = [], deferred = [] } = hold;
-  if (hold.supersedes === true) {
-    const etcd = plan.etcd && { etcd: { ...plan.etcd, chain: deferred.filter(isEtcdStep) } };
-    return { ...plan, ...etcd, steps: [...without(plan.steps, hold), ...deferred], blockers, defeatedWaits: [] };
-  }
   if (hold.steps.length + blockers.length + notes.length + deferred.length === 0) return plan;
   return {
     ...plan,

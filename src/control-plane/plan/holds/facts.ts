@@ -8,6 +8,7 @@ import type { Comparison } from "../changes/live-changes";
 import type { PodContainer } from "../changes/live-pod";
 import type { VersionChange } from "../changes/version-changes";
 import type { History } from "../history";
+import type { RestoreInput } from "../restore/request";
 import type { PlanHold } from "./hold";
 
 export interface ChangeFacts {
@@ -28,8 +29,8 @@ export interface ScopeFacts {
   readonly onlyNodes?: readonly string[] | undefined;
   /** Default: an entire control plane. */
   readonly declares?: DeclaredPart | undefined;
-  /** True if a restore is declared or requested. */
-  readonly mayRestore?: boolean;
+  /** Set if a restore is declared or requested. */
+  readonly restore?: RestoreInput | undefined;
   /** Lists the stored snapshots, so a rule calls it only when needed. Default: no history. */
   readonly readHistory?: () => History;
   /** Compares a plan with the preview of this run. */

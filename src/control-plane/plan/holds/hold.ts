@@ -16,8 +16,6 @@ export interface PlanHold extends Hold {
   readonly notes?: Plan["notes"];
   /** Steps to append to the plan instead of the held steps: waits, and forecasts (later steps that are displayed but not run). */
   readonly deferred?: readonly Step[];
-  /** True if the held steps and their blockers are planned again after `deferred`. Only the rule's own blockers then remain. */
-  readonly supersedes?: true;
 }
 
 export const noHold: Hold = { steps: [] };

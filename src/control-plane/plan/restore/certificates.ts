@@ -8,6 +8,7 @@ import { factsOf, keyIdOf, readCertificates } from "../../../certificates/pem";
 import { findMissingCertificates } from "../../../certificates/plan/missing";
 import { isSignable } from "../../../certificates/renewal";
 import { checkKey, checkNames, checkValidity, hostOfAltName, isTrusted } from "../../../certificates/rules";
+import { advice, configKey, joinAdvice } from "../../../core/advice";
 import type { NextAction } from "../../../core/next-action";
 import { hostOfUrl } from "../../../core/url";
 import { caFileFor, isCaRole } from "../../../etcd/declared-fields";
@@ -69,18 +70,18 @@ function newMachineBlockers({ controlPlane, observations, history }: RestoreInpu
   const why =
     obstacle?.why ?? (isDeclared ? "the certificate plan has no step for them" : "`certificates` is not declared");
   const fixes = [
-    ...(isDeclared ? [] : ["set `quorate:certificates: {}`"]),
+    ...(isDeclared ? [] : [advice`set ${configKey("certificates", "{}")}`]),
     ...(obstacle?.needs === "openssl" ? [`install openssl on ${node}`] : []),
     ...(obstacle?.needs === "signature" ? [`put the certificate and the key of that CA on ${node}`] : []),
   ];
-  const ways = [...(fixes.length > 0 ? [fixes.join(" and ")] : []), `put these files on ${node} yourself`];
+  const ways = [...(fixes.length > 0 ? [joinAdvice(fixes, " and ")] : []), `put these files on ${node} yourself`];
   const declare: NextAction = { kind: "edit-declaration", edits: [{ path: ["certificates"], value: {} }] };
   return [
     {
       reason: "restore-new-machine",
       where: node,
       message: `node ${node} has no files in the backup, and cannot be issued ${left.map(({ path }) => path).join(", ")}: ${why}`,
-      nextStep: `${ways.join(", or ")}; then run the same command again`,
+      nextStep: advice`${joinAdvice(ways, ", or ")}; then run the same command again`,
       nextActions: [isDeclared || obstacle ? { kind: "fix-node", node, problem: "certificates" } : declare],
     },
   ];
@@ -125,12 +126,13 @@ function checkNode(
         : checkKey(certificate, { path: keyPath, publicKey: files.publicKeys[keyPath] ?? "" });
     return checkValidity(facts, nowSeconds) ?? keyFault ?? checkNames(facts.names, hosts);
   };
-  const renew = controlPlane.certificates === undefined ? "set `quorate:certificates: {}` to renew it, " : "";
+  const renew =
+    controlPlane.certificates === undefined ? advice`set ${configKey("certificates", "{}")} to renew it, ` : "";
   const blockers = (reason: BlockerReason, path: string, fault: CertificateFault | undefined): readonly Blocker[] => {
     if (fault === undefined) return [];
     const message = `node ${node}: with the backup's files, ${describeMemberFault(path, fault)}`;
     const addNames = reason !== "etcd-certificates" && fault.kind === "name-missing";
-    const nextStep = `${addNames ? "add the names to `quorate:certificates.names`, " : renew}choose another backup, or put a valid certificate and key on ${node} and use --files missing`;
+    const nextStep = advice`${addNames ? advice`add the names to ${configKey("certificates.names")}, ` : renew}choose another backup, or put a valid certificate and key on ${node} and use --files missing`;
     return [{ reason, where: node, message, nextStep }];
   };
 

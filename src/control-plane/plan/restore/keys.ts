@@ -1,5 +1,6 @@
 // Checks that the nodes will have the CAs and the encryption keys that the restored data needs, and that no key is lost on the way.
 
+import { advice, quorate } from "../../../core/advice";
 import type { NextAction } from "../../../core/next-action";
 import { observedNode } from "../../../nodes/observation";
 import type { BackupFiles } from "../../backup-files";
@@ -61,7 +62,7 @@ export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFil
       message: `node ${node}: ${problem}`,
       nextStep:
         request === "files"
-          ? `choose a backup from after the CA was changed; if the node's CA is an accident, first run \`quorate restore-pki --replace-authorities -n ${node}\`; otherwise run \`quorate up\`, which repairs each lost file or says how to`
+          ? advice`choose a backup from after the CA was changed; if the node's CA is an accident, first run ${quorate("restore-pki", "--replace-authorities", "-n", node)}; otherwise run ${quorate("up")}, which repairs each lost file or says how to`
           : `the restore needs the files that the cluster had: ${fromBackup}; ${without}, pass --files none`,
       nextActions: [...commands, { kind: "fix-node", node, problem: "certificates" }],
     });

@@ -1,5 +1,7 @@
 // Finds what would stop a restore after it has written a backup's files.
 
+import { advice, quorate } from "../../../core/advice";
+import type { Consents } from "../../../core/consent";
 import { type EtcdNodeView, observedViews } from "../../../etcd/assessment";
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { checkRestore } from "../../../etcd/plan/plan";
@@ -36,7 +38,7 @@ const lastingReasons: readonly string[] = [
  * that the restore can do without. `plan` is the plan for the nodes with their current files.
  */
 export function lastingBlockers(
-  input: RestoreInput,
+  input: RestoreInput & { readonly consents: Consents },
   plan: Plan,
   files: readonly NodeFiles[],
   restores: boolean,
@@ -71,7 +73,7 @@ function isLasting({ reason, where, section }: Blocker, files: readonly NodeFile
 
 /** Returns the restore's blockers that remain once the files are written. A plan omits them while members have certificate errors. */
 function remainingRestoreBlockers(
-  { controlPlane, observations, history }: RestoreInput,
+  { controlPlane, observations, history, consents }: RestoreInput & { readonly consents: Consents },
   files: readonly NodeFiles[],
 ): readonly Blocker[] {
   const input = etcdInputOf(controlPlane, observations, history, () => []);
@@ -85,7 +87,7 @@ function remainingRestoreBlockers(
     const { obstacle: _obstacle, ...definition } = view.etcd.definition;
     return { ...view, etcd: { ...view.etcd, definition, settings: { running: view.etcd.settings?.running } } };
   };
-  const ofEtcd = checkRestore({ ...input, views: input.views.map(afterFiles) }).filter(
+  const ofEtcd = checkRestore({ ...input, consents, views: input.views.map(afterFiles) }).filter(
     ({ reason, where }) => reason !== "etcd-certificates" || !getsFile(files, where, "certificate"),
   );
   return [...ignoredRestoreBlockers(controlPlane), ...ofEtcd];
@@ -125,7 +127,7 @@ export function runningMemberBlockers(
         reason: "restore-ca-in-use",
         where: node,
         message: `node ${node}: cannot replace ${files.some(replacesCa) ? "the CA: etcd is running with it" : "the encryption configuration: etcd is running with data that needs it"}, and the restore cannot stop that member yet`,
-        nextStep: `${renews ? "renew etcd's certificates with `quorate up`" : "fix any other blocker"}, or stop etcd on every node; then run the same command again`,
+        nextStep: advice`${renews ? advice`renew etcd's certificates with ${quorate("up")}` : "fix any other blocker"}, or stop etcd on every node; then run the same command again`,
         nextActions: [{ kind: renews ? "up" : "retry" }],
       }),
     );

@@ -1,13 +1,16 @@
-// Works out how far a restore has come, and applies its rules to each plan of a run.
+// Works out how far a restore has come, and adds its steps to each plan of a run.
 
+import type { Consents } from "../../../core/consent";
 import { viewOf } from "../../../etcd/plan/assess/views";
+import { restoreConsents } from "../../../etcd/plan/restore/discarded-data";
 import { isEtcdStep } from "../../../etcd/steps";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { applyRestoreRules } from "../holds/apply";
 import { mayHaveKeyInMemory } from "../keys/in-memory";
-import { hasRestoredData, type RestoreInput, whyNotRestored } from "./request";
+import { proposeRestore } from "./propose";
+import { hasRestoredData, membersInput, type RestoreInput, whyNotRestored } from "./request";
 
 type Replan = (controlPlane: ControlPlaneDeclaration, observations: readonly NodeObservation[]) => Plan;
 
@@ -18,7 +21,7 @@ export class RestoreStage {
   /** `replan` makes the plan for other nodes or another declaration, without this stage. */
   constructor(private readonly replan: Replan) {}
 
-  apply(plan: Plan, input: RestoreInput): Plan {
+  apply(plan: Plan, input: RestoreInput, given: Consents): Plan {
     const { controlPlane, observations, history, request } = input;
     const { etcd } = controlPlane;
     if (history.backupFiles === undefined && request === undefined && etcd?.restore === undefined) return plan;
@@ -29,7 +32,9 @@ export class RestoreStage {
     const needless = restores && !this.isNeeded ? whyNotRestored(ofEtcd) : undefined;
     if (needless !== undefined && request === undefined) return plan;
     const { chain = [] } = ofEtcd.etcd ?? {};
-    const planned = applyRestoreRules(plan, { ...input, chain, restores, needless });
+    const members = membersInput(input, given);
+    const facts = { ...input, chain, restores, needless, consents: members ? restoreConsents(members) : given };
+    const planned = applyRestoreRules(proposeRestore(plan, facts), facts);
     this.isNeeded ||= planned.steps.some((step) => isEtcdStep(step) || step.kind === "deliverPki");
     return hasWrites && mayHaveKeyInMemory(input) ? { ...planned, needsApiChecks: true } : planned;
   }

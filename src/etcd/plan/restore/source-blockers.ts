@@ -1,26 +1,45 @@
 // Blockers for a restore's declared source: the source is unusable, or the restore would discard newer data or a serving cluster.
 
+import { advice, quorate } from "../../../core/advice";
 import { majorityOf } from "../../../core/majority";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { isSameId } from "../../member-id";
-import { answered, clusterHeldBy, type EtcdObservation, revisionHeldBy } from "../../observation";
+import { answered, type EtcdObservation, revisionHeldBy } from "../../observation";
 import { etcdOf, type Planning, settingsOf } from "../../planning";
 import { isListedAt } from "../../settings";
-import { acceptedRevision, isClusterInUse, isForeign } from "../assess/cluster-identity";
+import { acceptedRevision } from "../assess/cluster-identity";
+import { type Discard, findDiscards, restoreConsents } from "./discarded-data";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./goal";
-import { adviseOnLostData } from "./lost-data-advice";
+import { describeSource } from "./held-data";
 import { type Advice, advisedBlocker, adviseRecovery, adviseSources } from "./recovery-advice";
-import { identityOf, isUnread, restoreSources, servingSources } from "./sources";
+import { isUnread, restoreSources } from "./sources";
 
 /** Returns the blockers for the declared source. */
 export function sourceBlockers(planning: Planning, goal: RestoreGoal): readonly (EtcdBlocker | undefined)[] {
   const { source } = goal.restore;
-  const own =
-    source.kind === "survivor"
-      ? [survivorBlocker(planning, goal, source.node)]
-      : planning.settings.map(({ node }) => servingBlocker(planning, goal, node, source.revision));
-  if (own.some((found) => found !== undefined)) return own;
-  return [otherClusterBlocker(planning, goal) ?? refilledBlocker(planning, goal) ?? newerDataBlocker(planning, goal)];
+  const unusable = source.kind === "survivor" ? survivorBlocker(planning, goal, source.node) : undefined;
+  if (unusable !== undefined) return [unusable];
+  const consents = restoreConsents(planning.input);
+  return findDiscards(planning.input, goal.restore).map((discard) =>
+    consents.accepts(discard.risk) ? undefined : consents.ask(discardBlocker(planning, goal, discard), discard.risk),
+  );
+}
+
+/** Says how to keep the data. */
+function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message }: Discard): EtcdBlocker {
+  const { node, relation, hasQuorum, isRefilled } = worst;
+  if (relation === "newer" && !hasQuorum) {
+    const { revision = 0 } = describeSource(planning.input, goal.restore);
+    const newer = restoreSources(planning).filter(
+      (other) => other.kind !== "serving" && (other.revision ?? 0) > revision,
+    );
+    const where = goal.restore.source.node ?? goal.nodes[0] ?? "";
+    if (newer.length > 0) return refuseSource(planning, where, message, adviseSources(planning, newer));
+  }
+  if (hasQuorum && !isRefilled) return refuseSource(planning, node, message);
+  const keep = advice`; to keep the data on ${node}, start etcd on the members that have it, or run ${quorate("restore", "--survivor", node)} if too few are left`;
+  const nextStep = advice`check that this is the right source${hasQuorum ? "" : keep}`;
+  return { reason: "etcd-restore-source", where: node, message, nextStep };
 }
 
 function refuseSource(
@@ -30,18 +49,6 @@ function refuseSource(
   advice: Advice = adviseRecovery(planning),
 ): EtcdBlocker {
   return advisedBlocker("etcd-restore-source", node, message, advice);
-}
-
-/** Checks whether `etcd.acceptRevision` allows continuing from this revision. */
-function isRevisionAccepted({ input }: Planning, revision: number | undefined): boolean {
-  const accepted = acceptedRevision(input.etcd, input.history);
-  return accepted !== undefined && revision !== undefined && accepted <= revision;
-}
-
-/** Checks whether `etcd.acceptCluster` abandons the cluster that this node's member belongs to. */
-function isGivenUp(planning: Planning, etcd: EtcdObservation): boolean {
-  const identity = identityOf(planning);
-  return identity.isAccepted && isForeign(identity, clusterHeldBy(etcd));
 }
 
 /** Returns a blocker if the cluster cannot be restored from this node's data. */
@@ -97,83 +104,4 @@ function findServingPeer(planning: Planning, node: string, survivor: EtcdObserva
       listed.length >= majorityOf(planning.settings.length)
     );
   })?.node;
-}
-
-/** Blocks the restore if this node serves newer data than the snapshot. The declared restore may be left over from an earlier outage. */
-// guard: restore-over-newer-serving-member
-function servingBlocker(
-  planning: Planning,
-  goal: RestoreGoal,
-  node: string,
-  revision: number,
-): EtcdBlocker | undefined {
-  const etcd = etcdOf(planning, node);
-  const status = etcd?.read.kind === "seen" ? answered(etcd.status) : undefined;
-  if (etcd === undefined || status === undefined || status.revision <= revision) return undefined;
-  if (isSameId(status.clusterId, goal.clusterId) || isGivenUp(planning, etcd)) return undefined;
-  const message = `${node} is serving revision ${status.revision}, but the declared snapshot is at revision ${revision}: restoring it would lose the newer writes`;
-  return refuseSource(planning, node, message);
-}
-
-/** Blocks the restore if it would stop another cluster that serves on several nodes, unless `etcd.acceptCluster` abandons that cluster. */
-// guard: restore-over-other-cluster
-function otherClusterBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undefined {
-  const identity = identityOf(planning);
-  const { source } = goal.restore;
-  const survivor = source.kind === "survivor" ? etcdOf(planning, source.node) : undefined;
-  const sourceId = (survivor && clusterHeldBy(survivor)) ?? identity.id;
-  const other = servingSources(planning).find(({ quorum }) => {
-    const isOther = sourceId !== undefined && !isSameId(quorum.clusterId, sourceId);
-    return isOther && isClusterInUse(quorum) && !(identity.isAccepted && isForeign(identity, quorum.clusterId));
-  })?.quorum;
-  if (other === undefined) return undefined;
-  const message = `cluster ${other.clusterId} is serving on ${other.nodes.join(", ")}, and the restore would stop it`;
-  return refuseSource(planning, other.nodes[0] ?? "", message);
-}
-
-/**
- * Blocks `quorate restore` without --roll-back if etcd was emptied and has accepted writes since. The command sets `aboveRevision`. A
- * restore that the operator has declared without it is consent enough.
- */
-// guard: restore-over-refilled-cluster
-function refilledBlocker(planning: Planning, { restore: { source } }: RestoreGoal): EtcdBlocker | undefined {
-  if (source.kind !== "snapshot" || source.aboveRevision === undefined || source.replacesClusters !== undefined)
-    return undefined;
-  const running = adviseOnLostData(planning)?.discarded;
-  if (running === undefined || running.isRestored) return undefined;
-  const message = `etcd on ${running.nodes.join(", ")} has accepted writes since it lost its data (revision ${running.revision}), and the restore would discard them`;
-  return refuseSource(planning, running.nodes[0] ?? "", message);
-}
-
-/** Refuses a source that is older than another intact copy of the same cluster, unless `etcd.acceptRevision` accepts the loss. */
-// guard: restore-from-source-behind
-function newerDataBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undefined {
-  const { source } = goal.restore;
-  const isUnderWay = planning.settings.some(({ node }) => {
-    const etcd = etcdOf(planning, node);
-    return etcd !== undefined && isRestoredData(etcd, goal);
-  });
-  const identity = identityOf(planning);
-  const survivor = source.kind === "survivor" ? etcdOf(planning, source.node) : undefined;
-  const revision = source.kind === "snapshot" ? source.revision : survivor && revisionHeldBy(survivor);
-  if (isUnderWay || revision === undefined || isRevisionAccepted(planning, revision)) return undefined;
-  const clusterId = (survivor && clusterHeldBy(survivor)) ?? identity.id;
-  const newer = restoreSources(planning).filter((other) => {
-    // A restore does not destroy other snapshots, so the operator may declare an older snapshot by its checksum.
-    if (other.kind === "snapshot" && (source.kind === "snapshot" || other.backup.isUnconfirmed === true)) return false;
-    const otherId = other.clusterId ?? identity.id;
-    const isComparable = clusterId === undefined || otherId === undefined || isSameId(otherId, clusterId);
-    return other.kind !== "serving" && isComparable && (other.revision ?? 0) > revision;
-  });
-  const [best] = newer;
-  if (best === undefined) return undefined;
-  const declared = source.kind === "survivor" ? source.node : "the declared snapshot";
-  const holder = best.kind === "survivor" ? best.node : "a snapshot";
-  const discard = `to discard the newer data, declare etcd.acceptRevision: ${revision}; otherwise `;
-  return refuseSource(
-    planning,
-    source.node ?? goal.nodes[0] ?? "",
-    `${declared} is at revision ${revision}, but ${holder} is at revision ${best.revision}: restoring from ${declared} would lose the newer writes`,
-    adviseSources(planning, newer, discard),
-  );
 }

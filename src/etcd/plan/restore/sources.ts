@@ -39,7 +39,7 @@ export interface ServingSource extends DataCopy {
 
 export type RestoreSource = SurvivorSource | SnapshotSource | ServingSource;
 
-export function identityOf({ input }: Planning): ClusterIdentity {
+export function identityOf({ input }: Pick<Planning, "input">): ClusterIdentity {
   return identifyCluster(input.etcd, observedViews(input.views), input.history);
 }
 
@@ -75,7 +75,7 @@ export function hasFailed({ service }: EtcdObservation): boolean {
 }
 
 /** Returns the declared cluster's verified snapshots that a repair left on the nodes, unless they are also on the operator's machine. */
-export function snapshotsOnNodes(planning: Planning): readonly SnapshotSource[] {
+export function snapshotsOnNodes(planning: Pick<Planning, "input">): readonly SnapshotSource[] {
   const { views, history } = planning.input;
   const { id: clusterId } = identityOf(planning);
   if (clusterId === undefined) return [];

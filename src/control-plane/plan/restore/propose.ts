@@ -1,20 +1,21 @@
-// The rules that put a backup's files at the start of a restore's plan. The order is: stop what runs with a replaced key, pause
+// Proposes the steps that put a backup's files at the start of a restore's plan. The order is: stop what runs with a replaced key, pause
 // members without data, write the files, restart what has not loaded them, and restore etcd. The plan for etcd depends on the files, so
 // it is a forecast until they are written.
 
+import { advice, commandFor } from "../../../core/advice";
+import type { Consents } from "../../../core/consent";
 import { note } from "../../../core/finding";
 import { observedViews } from "../../../etcd/assessment";
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { forecastRestore } from "../../../etcd/plan/plan";
 import { isBlank } from "../../../etcd/planning";
 import { type EtcdStep, isEtcdStep } from "../../../etcd/steps";
-import { describeFileDrift } from "../../../nodes/files/drift";
 import type { DeliverPkiStep } from "../../../nodes/steps/deliver-pki";
 import { type NodeFiles, replacesLoadedKey } from "../../backup-files";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import { isFileChange, isWait, type Step } from "../../step";
 import { insertPauses } from "../boot/order";
-import { type Hold, noHold, type PlanHold } from "../holds/hold";
+import { type Hold, noHold } from "../holds/hold";
 import { etcdInputOf } from "../propose/etcd";
 import { checkFinalCertificates } from "./certificates";
 import { loadedKeyBlockers, mismatchBlockers } from "./keys";
@@ -24,6 +25,7 @@ import { notNeededBlocker, type RestoreInput } from "./request";
 import { settingsBlockers } from "./settings";
 
 export interface RestoreFacts extends RestoreInput {
+  readonly consents: Consents;
   /** The etcd steps, as they are planned if no certificate holds them back. */
   readonly chain: readonly EtcdStep[];
   /** True if etcd's data is still to be restored. */
@@ -32,29 +34,36 @@ export interface RestoreFacts extends RestoreInput {
   readonly needless?: string | undefined;
 }
 
-// guard: restore-not-needed
-export function holdNeedlessRestore({ steps }: Plan, { controlPlane, history, needless }: RestoreFacts): PlanHold {
-  const restore = controlPlane.etcd?.restore;
-  if (needless === undefined || restore === undefined) return noHold;
-  const lacksFiles = history.backupFiles?.nodes.some(({ missing }) => missing.length > 0) === true;
-  return { steps, blockers: [notNeededBlocker(needless, restore, lacksFiles)], supersedes: true };
+/** Returns the plan of a restore. `plan` repairs the nodes with the files that they have now. */
+export function proposeRestore(plan: Plan, facts: RestoreFacts): Plan {
+  // guard: restore-not-needed
+  if (facts.needless !== undefined)
+    return withSteps(plan, [], [notNeededBlocker(facts.needless, facts, facts.consents)]);
+  const written = proposeWrites(plan, facts);
+  return { ...(proposeRestarts(written, facts) ?? written), notes: [...plan.notes, ...uncheckedNotes(facts)] };
 }
 
-// guard: restore-files-despite-blockers
-export function holdUntilFilesAreWritten(plan: Plan, facts: RestoreFacts): PlanHold {
+/** The plan's other steps and their blockers are planned again once these steps have run. */
+function withSteps(plan: Plan, steps: readonly Step[], blockers: readonly Blocker[]): Plan {
+  const etcd = plan.etcd && { etcd: { ...plan.etcd, chain: steps.filter(isEtcdStep) } };
+  return { ...plan, ...etcd, steps, blockers, defeatedWaits: [] };
+}
+
+function proposeWrites(plan: Plan, facts: RestoreFacts): Plan {
   const { controlPlane, observations, history, chain, restores, request } = facts;
   const files = history.backupFiles;
-  if (files === undefined || facts.needless !== undefined) return noHold;
+  if (files === undefined) return plan;
   const pending = files.nodes.filter(({ delivery }) => delivery !== undefined);
   const isChecked = restores || pending.length > 0 || request === "files";
   const mismatches = isChecked
     ? [
         ...unreadBlockers(facts, files),
-        ...(restores ? settingsBlockers(facts, files) : []),
+        ...(restores ? settingsBlockers(facts, files, facts.consents) : []),
         ...mismatchBlockers(facts, files),
       ]
     : [];
-  if (pending.length === 0) return mismatches.length === 0 ? noHold : { steps: plan.steps, blockers: mismatches };
+  if (pending.length === 0)
+    return mismatches.length === 0 ? plan : withSteps(plan, [], [...plan.blockers, ...mismatches]);
 
   const stops = restores && pending.some(replacesLoadedKey) ? chain.slice(0, chain.findLastIndex(isStop) + 1) : [];
   const { fatal, others } = lastingBlockers(facts, plan, files.nodes, restores);
@@ -65,7 +74,9 @@ export function holdUntilFilesAreWritten(plan: Plan, facts: RestoreFacts): PlanH
     ...checkFinalCertificates(facts, files.nodes),
   ];
   const blockers = found.length > 0 ? found : runningMemberBlockers(facts, plan, pending, stops);
-  if (blockers.length > 0) return { steps: plan.steps, blockers, supersedes: true };
+  // guard: restore-files-despite-blockers
+  if (blockers.length > 0) return withSteps(plan, [], blockers);
+  listReplacements(facts, pending);
 
   const pauses = pending
     .filter(({ node }) => !stops.some((stop) => stop.node === node && stop.kind === "etcdStopMember"))
@@ -75,55 +86,33 @@ export function holdUntilFilesAreWritten(plan: Plan, facts: RestoreFacts): PlanH
   const input = restores && chain.length === 0 ? etcdInputOf(controlPlane, observations, history, () => []) : undefined;
   const restore = input === undefined ? chain.slice(stops.length) : forecastRestore(input);
   const repairs = plan.steps.filter((step) => !isEtcdStep(step) && !isWait(step) && !isAboutFiles(step));
-  const deferred = inOrder([...stops, ...pauses, ...deliveries, ...restarts, ...repairs, ...restore]);
-  return { steps: plan.steps, deferred, blockers: others, supersedes: true };
+  return withSteps(plan, inOrder([...stops, ...pauses, ...deliveries, ...restarts, ...repairs, ...restore]), others);
 }
 
 // guard: leave-old-ca-loaded
-export function holdUntilFilesAreLoaded(plan: Plan, facts: RestoreFacts): PlanHold {
+function proposeRestarts(plan: Plan, facts: RestoreFacts): Plan | undefined {
   const { nodes = [] } = facts.history.backupFiles ?? {};
   const isRefused = plan.blockers.length > 0 && plan.steps.length === 0;
-  if (isRefused || nodes.some(({ delivery }) => delivery !== undefined)) return noHold;
+  if (isRefused || nodes.some(({ delivery }) => delivery !== undefined)) return undefined;
   const restarts = nodes.flatMap((own) => restartsForFiles(facts, own));
-  if (restarts.length === 0) return noHold;
+  if (restarts.length === 0) return undefined;
   const first = plan.etcd === undefined ? restarts : insertPauses(restarts, plan.etcd.boot);
-  return { steps: plan.steps, deferred: inOrder([...first, ...plan.steps]), blockers: plan.blockers, supersedes: true };
-}
-
-/** Refuses to stop anything while a node that must start the restored data has a damaged etcd, kubelet or runtime. */
-// guard: restore-onto-damaged-program
-export function holdForDamagedProgram({ steps, drifts }: Plan, facts: RestoreFacts): PlanHold {
-  const { controlPlane, restores, needless } = facts;
-  const source = controlPlane.etcd?.restore?.source;
-  if (!restores || needless !== undefined || !steps.some(isEtcdStep)) return noHold;
-  // A rollback must not stop a member that could not return.
-  const isRollBack = source?.kind === "snapshot" && source.replacesClusters !== undefined;
-  const isNeeded = (node: string): boolean =>
-    steps.some((step) => step.node === node && step.kind === (isRollBack ? "etcdStopMember" : "etcdRestoreSnapshot"));
-  const blockers = drifts.flatMap((drift): readonly Blocker[] => {
-    if (drift.kind !== "file-differs" || drift.readers.length === 0 || !isNeeded(drift.node)) return [];
-    const { node, path } = drift;
-    if (controlPlane.nodes[node]?.files?.[path]?.kind !== "packaged") return [];
-    return [
-      {
-        reason: "file-not-restorable",
-        where: node,
-        message: `node ${node}: not starting the restore: ${describeFileDrift(drift)}`,
-        nextStep: `reinstall the package that has ${path}, then run the same command again; if the file was changed on purpose, remove its \`checksum\` from the declaration`,
-        nextActions: [{ kind: "fix-node", node, problem: "tools" }],
-      },
-    ];
-  });
-  return blockers.length === 0 ? noHold : { steps, blockers, supersedes: true };
+  return withSteps(plan, inOrder([...first, ...plan.steps]), plan.blockers);
 }
 
 /** Says what the comparison with the backup has left out, while the operator can still decline. */
-export function noteUnchecked(_plan: Plan, { history, restores, needless }: RestoreFacts): PlanHold {
-  if (history.backupFiles === undefined || !restores || needless !== undefined) return noHold;
-  const notes = history.backupFiles.nodes.flatMap(({ node, unchecked = [] }) =>
-    unchecked.map((cause) => note("restore-unchecked", node, cause)),
-  );
-  return { steps: [], notes };
+function uncheckedNotes({ history, restores }: RestoreFacts): Plan["notes"] {
+  const { nodes = [] } = (restores && history.backupFiles) || {};
+  return nodes.flatMap(({ node, unchecked = [] }) => unchecked.map((cause) => note("restore-unchecked", node, cause)));
+}
+
+/** Replacing files is requested by its own option, so the plan only lists it. */
+function listReplacements({ controlPlane, consents }: RestoreFacts, pending: readonly NodeFiles[]): void {
+  const source = controlPlane.etcd?.restore?.source;
+  if (source?.kind !== "snapshot") return;
+  const summary = "replace the node's files with those of the backup";
+  for (const { node } of pending.filter(({ replaced }) => replaced.length > 0))
+    consents.accepts({ kind: "replace-files", where: node, facts: { source: source.sha256 }, summary });
 }
 
 const pauseKinds: readonly Step["kind"][] = ["etcdPauseMember", "etcdMakeMemberDirectory"];
@@ -140,8 +129,7 @@ export function holdDataChanges({ steps }: Plan, { request }: RestoreFacts): Hol
     reason: "restore-files-only",
     where: change.node,
     message: `etcd on ${change.node} needs a repair, and a restore of files does not change etcd's data`,
-    nextStep: "run `quorate up`",
-    nextActions: [{ kind: "up" }],
+    nextStep: advice`run ${commandFor({ kind: "up" })}`,
   };
   return { steps: held, blockers: [blocker] };
 }

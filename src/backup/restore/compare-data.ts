@@ -1,0 +1,117 @@
+// Compares the members' data with the source of a restore, for the planner. A member's data is downloaded only if neither its cluster ID
+// nor its revision shows that the restore would lose writes.
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { scratchDirectory } from "../../adapters/private-directory";
+import type { NodeAccess } from "../../control-plane/node-access";
+import { isRecoveryError } from "../../core/errors";
+import type { ObservedView } from "../../etcd/assessment";
+import type { EtcdDeclaration, EtcdRestore } from "../../etcd/declaration";
+import { clusterHeldBy, revisionHeldBy } from "../../etcd/observation";
+import { hasUsableData } from "../../etcd/plan/restore/held-data";
+import { isUnread } from "../../etcd/plan/restore/sources";
+import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
+import type { DataRelation, MemberComparison, SourceComparison } from "../../etcd/source-comparison";
+import type { KeySpace } from "../../etcd-data/key-space";
+import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
+import { membersOf } from "../snapshot/members";
+import { hasClusterId } from "../snapshot/origin";
+import { readStoppedMember, saveMemberSnapshot } from "./member-data";
+
+/** Keeps what it has read for one run. */
+export class DataComparison {
+  private readonly known = new Map<string, MemberComparison>();
+
+  /** `etcd` lists the retired members that can be reached, too. */
+  constructor(
+    private readonly etcd: EtcdDeclaration,
+    private readonly source: EtcdRestore["source"],
+  ) {}
+
+  /** @throws RecoveryError "input" if the snapshot is damaged. */
+  async compare(views: readonly ObservedView[], nodes: NodeAccess): Promise<SourceComparison> {
+    const { etcd, source } = this;
+    const holders = views.filter(
+      (view) => view.node in etcd.members && hasUsableData(view.etcd) && !isUnread(view.etcd),
+    );
+    // A missing file is either still on a node, or fails its delivery before any data is moved.
+    const snapshot = source.kind === "snapshot" && existsSync(source.file) ? openSnapshot(source.file) : undefined;
+    try {
+      const members: Record<string, MemberComparison> = {};
+      for (const view of holders) {
+        const [clusterId, revision] = [clusterHeldBy(view.etcd), revisionHeldBy(view.etcd)];
+        const hasSameClusterId = snapshot && clusterId && hasClusterId(membersOf(snapshot), clusterId);
+        const isRollBack = source.kind === "snapshot" && source.replacesClusters !== undefined;
+        const isOpen = !isRollBack && hasSameClusterId !== false && (revision ?? 0) <= (snapshot?.revision ?? 0);
+        members[view.node] = { hasSameClusterId, ...(isOpen && (await this.readOnce(view, nodes, snapshot))) };
+      }
+      const kubeSystem = kubeSystemOf(snapshot?.get(kubeSystemKey(etcd)));
+      return { snapshot: snapshot && { revision: snapshot.revision, kubeSystem }, members };
+    } finally {
+      snapshot?.close();
+    }
+  }
+
+  private async readOnce({ node, etcd }: ObservedView, nodes: NodeAccess, snapshot: Snapshot | undefined) {
+    const state = [
+      node,
+      clusterHeldBy(etcd),
+      revisionHeldBy(etcd) ?? etcd.data.writtenAtSeconds,
+      snapshot?.revision,
+    ].join();
+    // A member whose API has failed can still be read once it is stopped.
+    const attempt = `${state} ${etcd.status.kind}`;
+    const found =
+      this.known.get(state) ??
+      this.known.get(attempt) ??
+      (await this.read(node, etcd.status.kind === "seen", nodes, snapshot));
+    this.known.set(found.revision === undefined ? attempt : state, found);
+    return found;
+  }
+
+  private async read(
+    node: string,
+    isRunning: boolean,
+    nodes: NodeAccess,
+    snapshot: Snapshot | undefined,
+  ): Promise<MemberComparison> {
+    const compare = (keys: KeySpace) => ({ revision: keys.revision, content: snapshot && relationTo(snapshot, keys) });
+    const directory = scratchDirectory();
+    const file = join(directory.path, "member.db");
+    let keys: KeySpace | undefined;
+    try {
+      if (!isRunning) return await readStoppedMember(nodes, this.etcd, node, directory.path, compare);
+      if (!(await saveMemberSnapshot(nodes, node, file))) return {};
+      keys = openSnapshot(file);
+      return compare(keys);
+    } catch (error) {
+      // The planner treats data that was not compared as newer.
+      if (isRecoveryError(error) && error.code !== "invariant") return {};
+      throw error;
+    } finally {
+      keys?.close();
+      directory.remove();
+    }
+  }
+}
+
+/** Checks whether the member's data is an earlier state of the snapshot: every write up to the member's revision must be the same in both. */
+function relationTo(snapshot: Snapshot, member: KeySpace): DataRelation {
+  if (member.revision > snapshot.revision) return "newer";
+  const isExact = member.revision >= snapshot.compactedRevision;
+  let shared = 0;
+  for (const entry of snapshot.entriesAt(Math.max(member.revision, snapshot.compactedRevision))) {
+    if (entry.createRevision > member.revision) continue;
+    const own = member.get(entry.key);
+    const isSameWrite = own?.modRevision === entry.modRevision && own.value.equals(entry.value);
+    const isRewritten = entry.modRevision > member.revision && own?.createRevision === entry.createRevision;
+    // guard: restore-over-other-history
+    if (!isSameWrite && !isRewritten) return "foreign";
+    if (isSameWrite) shared += 1;
+  }
+  if (!isExact) return shared > 0 ? "contained" : "unknown";
+  let count = 0;
+  for (const _entry of member.entries()) count += 1;
+  return count === shared ? "contained" : "foreign";
+}

@@ -1,0 +1,91 @@
+// Tells the gate what a restore can harm: data that its source lacks, voters that it does not stop, and nodes that could not start again.
+
+import { majorityOf } from "../../../core/majority";
+import { includesUrl } from "../../../core/url";
+import type { EtcdRestore } from "../../../etcd/declaration";
+import { describeVoter, findMembership, isRetiredVoter, undeclaredVoters } from "../../../etcd/plan/assess/voters";
+import { findDiscards, restoreConsents, withAcceptedRollBack } from "../../../etcd/plan/restore/discarded-data";
+import { memberGoneRisk } from "../../../etcd/plan/restore/member-risks";
+import type { EtcdPlanInput } from "../../../etcd/planning";
+import { describeFileDrift } from "../../../nodes/files/drift";
+import type { Blocker, Plan } from "../../control-plane-plan";
+import { alreadyReported, type FindHazards, type Hazards } from "../gate/hazards";
+import type { PassFacts } from "../holds/facts";
+import { hasRestoredData, membersInput, plansRestore, type RestoreInput } from "./request";
+
+/** A restore is one change, so each hazard applies to all steps of its plan. */
+export function restoreHazards(plan: Plan, { restore: given, consents }: PassFacts): FindHazards {
+  const input = given && given.request !== "files" && plansRestore(plan) ? membersInput(given, consents) : undefined;
+  const restore = input?.etcd.restore;
+  if (!given || !input || !restore || hasRestoredData(input.etcd, input.views)) return () => [];
+  const found = [
+    ...discardedData(input, restore),
+    ...undeclaredQuorum(input, given),
+    ...damagedPrograms(plan, input, given),
+  ];
+  const declared = restoreConsents(input);
+  const hazards = found.filter(({ risk }) => risk === undefined || !declared.accepts(risk));
+  return () => hazards;
+}
+
+// guard: gate-restore-over-data
+function discardedData(input: EtcdPlanInput, restore: EtcdRestore): Hazards {
+  const nextStep = "check that this is the right source";
+  return findDiscards(input, restore).map(({ worst, message, risk }) => ({
+    refusal: { reason: "etcd-restore-source", where: worst.node, message, nextStep },
+    risk,
+  }));
+}
+
+/** The voters that the restore would not stop could keep a quorum of their own. */
+// guard: restore-beside-undeclared-quorum
+function undeclaredQuorum(input: EtcdPlanInput, { history, request }: RestoreInput): Hazards {
+  const { etcd, views } = input;
+  const membership = findMembership(etcd, views, input.history);
+  // An operator who removes a recorded member from the declaration, and declares a restore, has given that member up.
+  const givenUp = request === undefined ? history.lastPeerUrls : undefined;
+  const others = undeclaredVoters(etcd, views, membership)
+    .filter((voter) => !isRetiredVoter(etcd, voter))
+    .filter(({ peerUrls }) => !givenUp?.some((url) => includesUrl(peerUrls, url)));
+  if (others.length < majorityOf(membership.voters.length)) return [];
+  const blocker: Blocker = {
+    reason: "restore-other-cluster",
+    where: "",
+    message: `most of etcd's voters are not declared, and may still be running: ${others.map(describeVoter).join("; ")}`,
+    nextStep: "declare their nodes, unless those machines are gone for good",
+  };
+  // One refusal names all IDs, because none of them lifts it alone.
+  const risks = others.map(({ peerUrls }) => memberGoneRisk(peerUrls, history.lastClusterId));
+  const refusal = restoreConsents(input).ask(blocker, ...risks);
+  return refusal === undefined ? [] : [{ refusal }];
+}
+
+/** A node that must start the restored data has a damaged etcd, kubelet or runtime. */
+// guard: restore-onto-damaged-program
+function damagedPrograms(
+  { steps, drifts, blockers }: Plan,
+  input: EtcdPlanInput,
+  { controlPlane }: RestoreInput,
+): Hazards {
+  const source = withAcceptedRollBack(input).etcd.restore?.source;
+  // A rollback must not stop a member that could not return.
+  const isRollBack = source?.kind === "snapshot" && source.replacesClusters !== undefined;
+  const needs = ({ kind }: Plan["steps"][number]) =>
+    kind === "etcdRestoreSnapshot" || (isRollBack && kind === "etcdStopMember");
+  return drifts.flatMap((drift): Hazards => {
+    if (drift.kind !== "file-differs" || drift.readers.length === 0) return [];
+    const { node, path } = drift;
+    const isNeeded = steps.some((step) => step.node === node && needs(step));
+    if (!isNeeded || controlPlane.nodes[node]?.files?.[path]?.kind !== "packaged") return [];
+    if (blockers.some(({ reason, where }) => reason === "file-not-restorable" && where === node))
+      return alreadyReported;
+    const refusal: Blocker = {
+      reason: "file-not-restorable",
+      where: node,
+      message: `node ${node}: not starting the restore: ${describeFileDrift(drift)}`,
+      nextStep: `reinstall the package that has ${path}, then run the same command again; if the file was changed on purpose, remove its \`checksum\` from the declaration`,
+      nextActions: [{ kind: "fix-node", node, problem: "tools" }],
+    };
+    return [{ refusal }];
+  });
+}

@@ -1,0 +1,28 @@
+// What reading a restore's snapshot and the members' data has shown. A probe cannot show this: two clusters with the same addresses and
+// token have the same IDs, and the stack's state may be outdated or missing.
+
+import type { KubeSystem } from "./kube-system";
+
+/**
+ * How a member's data relates to the source of a restore.
+ * - contained: the source has all of its writes.
+ * - newer: it has a higher revision of the same cluster.
+ * - foreign: it has another history.
+ * - unknown: it cannot be compared, which counts as newer.
+ */
+export type DataRelation = "contained" | "newer" | "foreign" | "unknown";
+
+export interface MemberComparison {
+  /** Absent unless its data was read. */
+  readonly revision?: number | undefined;
+  /** Absent if the source is a survivor, or if the data was not read. */
+  readonly content?: DataRelation | undefined;
+  /** Whether the snapshot has this member's cluster ID. Absent: unknown. */
+  readonly hasSameClusterId?: boolean | undefined;
+}
+
+export interface SourceComparison {
+  /** Absent if the source is a survivor, or a file that is not on this machine. */
+  readonly snapshot?: { readonly revision: number; readonly kubeSystem: KubeSystem } | undefined;
+  readonly members: Readonly<Record<string, MemberComparison>>;
+}

@@ -1,0 +1,37 @@
+// Gives the planner the comparison of a restore's source with the members' data.
+
+import type { DataComparison } from "../../backup/restore/compare-data";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { NodeAccess } from "../../control-plane/node-access";
+import type { History, RecordedState } from "../../control-plane/plan/history";
+import { hasRestoredData } from "../../control-plane/plan/restore/request";
+import { observedViews } from "../../etcd/assessment";
+import { isRestoreLeftOver } from "../../etcd/plan/assess/cluster-identity";
+import { viewOf } from "../../etcd/plan/assess/views";
+import { withRetiredMembers } from "../../etcd/retired";
+import type { NodeObservation } from "../../nodes/observation";
+
+export class RestoreDataComparison {
+  found: Pick<History, "sourceComparison"> = {};
+  private comparison: DataComparison | undefined;
+
+  constructor(
+    private readonly controlPlane: ControlPlaneDeclaration,
+    private readonly recorded: RecordedState,
+  ) {}
+
+  async update(observations: readonly NodeObservation[], nodes: NodeAccess): Promise<void> {
+    const { etcd, nodes: declared } = this.controlPlane;
+    this.found = {};
+    if (etcd?.restore === undefined || Object.values(declared).some(({ access }) => access.kind === "simulated"))
+      return;
+    const views = observedViews(observations.map(viewOf));
+    const isServing = views.some((view) => view.etcd.read.kind === "seen");
+    if (hasRestoredData(etcd, views) || (isServing && isRestoreLeftOver(etcd, { ...this.recorded, backups: [] })))
+      return;
+    // Loaded lazily: most runs restore nothing.
+    const loaded = require("../../backup/restore/compare-data") as typeof import("../../backup/restore/compare-data");
+    this.comparison ??= new loaded.DataComparison(withRetiredMembers(etcd), etcd.restore.source);
+    this.found = { sourceComparison: await this.comparison.compare(views, nodes) };
+  }
+}

@@ -1,0 +1,153 @@
+// Plans restores over a member's data, with real snapshot files and the recorded files of a killed member.
+
+import { copyFileSync, cpSync, readFileSync } from "node:fs";
+import { expect } from "chai";
+import { DataComparison } from "../../../src/backup/restore/compare-data";
+import { directoryStore } from "../../../src/backup/stores/directory";
+import { Consents } from "../../../src/core/consent";
+import { observedViews } from "../../../src/etcd/assessment";
+import { clusterIdOf } from "../../../src/etcd/cluster-id";
+import { planEtcd } from "../../../src/etcd/plan/plan";
+import type { KeyValue } from "../../../src/etcd-data/key-space";
+import { writeSnapshot } from "../../../src/etcd-data/write-snapshot";
+import { costOfSnapshot } from "../../../src/runs/restore/cost";
+import {
+  change,
+  data,
+  declare,
+  healthyViews,
+  id,
+  membership,
+  nodeNames,
+  noHistory,
+  planInput,
+  stopped,
+  wiped,
+} from "../../etcd/plan/builders";
+import { keySpaceOf, keyValue, pair } from "../../etcd-data/key-spaces";
+import { recordedMember, writeMember } from "../../etcd-data/salvage/crashed-member";
+import { useScratchDirectory } from "../../etcd-data/scratch-directory";
+import { expectWording } from "../../wording";
+import { storeBackup } from "../repository/stored-backups";
+
+describe("a restore over a member's data", () => {
+  const pathOf = useScratchDirectory();
+  const member = recordedMember();
+  const names = nodeNames(3);
+  const clusterId = clusterIdOf([id(1)]);
+  const later = member.revision + 100;
+  const serving = (cluster = clusterId, revision = member.revision) =>
+    healthyViews(membership(names, { clusterId: cluster, revision }), names);
+  const allStopped = (cluster = clusterId, revision = member.revision) =>
+    names.reduce(
+      (views, node) => change(views, node, stopped, data({ offline: { revision, totalKeys: 9 } })),
+      serving(cluster),
+    );
+  const onlyFirst = (views = allStopped()) => change(change(views, "cp-1", wiped), "cp-2", wiped);
+  const disk = {
+    async copyWal(_node: string, _wal: string, into: string) {
+      writeMember(pathOf("data"), member, {});
+      cpSync(pathOf("data/member/wal"), into, { recursive: true });
+      copyFileSync(pathOf("data/member/snap/db"), `${into}/db`);
+      return { kind: "done" };
+    },
+  };
+
+  async function plan(
+    views,
+    { entries = member.entries, nodes = disk, history = noHistory, accept = [], more = {}, ...declared } = {},
+  ) {
+    const file = pathOf("s.db");
+    const otherBuckets = () => new Map([["members", [pair(id(1), '{"peerURLs":[]}')]]]);
+    const { sha256 } = writeSnapshot(file, keySpaceOf([...entries, keyValue("/later", "x", later)]), { otherBuckets });
+    const source = { kind: "snapshot", file, sha256, revision: later, ...more };
+    const etcd = declare(3, "systemd", { restore: { name: "night", source, otherCluster: true }, ...declared });
+    const sourceComparison = await new DataComparison(etcd, source).compare(observedViews(views), nodes);
+    const consents = new Consents({ accept });
+    const { steps, blockers } = planEtcd(
+      planInput(etcd, views, { history: { ...history, sourceComparison }, consents }),
+    );
+    return {
+      replaces: steps.some(({ kind }) => kind === "etcdArchiveData"),
+      ids: blockers.flatMap(({ risks = [] }) => risks.map((risk) => risk.id)),
+      by: consents.accepted.map(({ by }) => by),
+      text: blockers.map(({ message, nextStep }) => `${message}\n${nextStep}`).join("\n"),
+    };
+  }
+
+  async function expectRisk(views, given = {}) {
+    const refused = await plan(views, given);
+    expect([refused.replaces, refused.ids.length]).to.deep.equal([false, 1]);
+    expect(await plan(views, { ...given, accept: refused.ids })).to.deep.include({ replaces: true, by: ["accept"] });
+    return refused;
+  }
+
+  it("needs no consent if the snapshot has all of that data", async () => {
+    expect(await plan(onlyFirst())).to.deep.include({ replaces: true, by: [] });
+  });
+
+  it("needs consent for another cluster with the same IDs and a higher revision [guard: restore-over-other-history]", async () => {
+    const entries = member.entries.map((entry: KeyValue, index) =>
+      index === 0 ? { ...entry, value: Buffer.from("other") } : entry,
+    );
+    expectWording((await expectRisk(onlyFirst(), { entries })).text);
+    await expectRisk(onlyFirst(), { entries: [] });
+  });
+
+  it("needs consent if the data cannot be downloaded [guard: restore-over-uncompared-data]", async () => {
+    expectWording((await expectRisk(onlyFirst(), { nodes: {} })).text);
+  });
+
+  it("takes the revision from the file, and lists the key that accepts the loss", async () => {
+    const newer = onlyFirst(allStopped(clusterId, later + 1));
+    await expectRisk(newer, { more: { revision: later + 5 } });
+    expect(await plan(newer, { acceptRevision: later })).to.deep.include({
+      replaces: true,
+      by: ["etcd.acceptRevision"],
+    });
+  });
+
+  const history = { ...noHistory, lastRevision: 5, lastClusterId: clusterId };
+
+  it("keeps a stopped cluster that was restored since, with an outdated state or none", async () => {
+    for (const revision of [member.revision, 1e9]) {
+      await expectRisk(allStopped(id(77), revision), { history });
+      expect((await plan(allStopped(id(77), revision))).replaces).to.equal(false);
+    }
+  });
+
+  it("keeps its ID under a writer and after an interruption, but not for other data or another source", async () => {
+    const { ids: accept } = await expectRisk(serving(id(77)), { history });
+    for (const views of [serving(id(77), 1e9), allStopped(id(77)), change(allStopped(id(77)), "cp-1", wiped)])
+      expect(await plan(views, { history, accept })).to.deep.include({ replaces: true, by: ["accept"] });
+    expect((await plan(allStopped(id(78)), { history, accept })).replaces).to.equal(false);
+    expect((await plan(allStopped(id(77)), { history, accept, entries: [] })).replaces).to.equal(false);
+  });
+
+  it("ends the consent for a stopped cluster when its quorum returns [guard: roll-back-without-every-consent]", async () => {
+    const { ids: accept } = await expectRisk(allStopped(id(77)), { history });
+    expect((await plan(serving(id(77)), { history, accept })).replaces).to.equal(false);
+  });
+
+  it("counts the objects on a stopped member's disk, and gives no count for unread data [guard: count-objects-of-unread-data]", async () => {
+    await storeBackup(directoryStore(pathOf("store")), "2026-03-01", {}, olderSnapshot());
+    const site = { controlPlane: {} };
+    const session = {
+      context: { cwd: "/", env: {} },
+      options: { store: pathOf("store") },
+      site,
+      etcd: declare(3),
+      views: allStopped(),
+      directory: pathOf("."),
+    };
+    const cost = (nodes) => costOfSnapshot({ ...session, nodes }, { keys: keySpaceOf([]) }, []);
+    const objects = member.entries.filter(({ key }) => !/^\/registry\/(events|leases|masterleases)\//.test(key));
+    expect((await cost(disk)).diff?.changes).to.have.length(objects.length);
+    expect((await cost({})).diff).to.equal(undefined);
+  });
+
+  function olderSnapshot(): Buffer {
+    writeSnapshot(pathOf("older.db"), keySpaceOf([keyValue("/a", "1")], 7));
+    return readFileSync(pathOf("older.db"));
+  }
+});
