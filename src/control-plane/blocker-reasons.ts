@@ -157,11 +157,17 @@ export const controlPlaneReasons = {
     avoid:
       "Do not assume that a node has the right CA because its control plane is running. A new, empty cluster also looks healthy.",
   },
+  "former-host-declared": {
+    meaning:
+      "The declaration would add a host that has left etcd to a manifest, a file or a certificate that works without it.",
+    cause: "Another tool, such as kubespray, has replaced or removed a control-plane host since the capture.",
+    act: "Run `quorate capture --update`. If the stack still lists the old hosts, run `quorate capture --force` with the current ones.",
+  },
   "certificates-ca-replaced": {
     meaning:
       "A CA on the node is not the cluster's earlier CA. Quorate signs nothing with it, and changes neither the node nor etcd.",
     cause: "The certificate directory was removed and kubeadm created new CAs, or a CA was rotated on purpose.",
-    act: "Put the old CA back from a backup that is older than the change. In the project, run `quorate restore-pki --replace-authorities -n NODE`, with `--identity` or `--passphrase-file` if the backup is encrypted. Then run `quorate up`, which signs the node's certificates again if they or `certificates` are declared. If etcd's data is lost too, run `quorate restore --files replace` instead. If the change was deliberate, declare the printed key IDs in `certificates.acceptAuthorities`.",
+    act: "Put the old CA back from a backup that is older than the change. In the project, run `quorate restore-pki --replace-authorities -n NODE`, with `--identity` or `--passphrase-file` if the backup is encrypted. Then run `quorate up`, which signs the node's certificates again if they or `certificates` are declared. If etcd's data is lost too, run `quorate restore --files replace` instead. If the change was deliberate, accept the printed risk.",
     avoid: "Do not renew the kubeconfigs with an accidental CA. The workers and your users trust only the old CA.",
   },
   ...restoreReasons,

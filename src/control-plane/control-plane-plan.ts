@@ -4,7 +4,7 @@ import type { Blocker as CoreBlocker } from "../core/blocker";
 import type { Finding } from "../core/finding";
 import type { Plan as RepairPlan } from "../core/plan";
 import type { EtcdAssessment } from "../etcd/assessment";
-import type { EtcdBlockerReason, EtcdDrift } from "../etcd/etcd-plan";
+import type { EtcdBlockerReason, EtcdDrift, EtcdPlan } from "../etcd/etcd-plan";
 import type { EtcdRunner } from "../etcd/runners";
 import type { EtcdStep } from "../etcd/steps";
 import type { NodeDrift } from "../nodes/drift";
@@ -40,6 +40,7 @@ export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {
   /** The etcd assessment and sub-plan. Undefined if etcd is not declared. */
   readonly etcd?: {
     readonly assessment: EtcdAssessment;
+    readonly foreign?: EtcdPlan["foreign"];
     /** The etcd steps in order, also listed in `steps`. Only the first may run before the nodes are observed again. */
     readonly chain: readonly EtcdStep[];
     readonly boot: BootGuard;

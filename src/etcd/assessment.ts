@@ -61,12 +61,14 @@ export interface EtcdHistory {
   readonly lastClusterId?: MemberId;
   /** The UID of that cluster's kube-system namespace. */
   readonly lastKubeSystem?: string;
-  /** Without that UID: the cluster existed at this time, in Unix seconds. A cluster with its ID that was created later is another one. */
+  /** The cluster existed at this time, in Unix seconds. A cluster with its ID that was created later is another one. */
   readonly lastCreatedBySeconds?: number;
   /** Without that UID: the `marks` that the cluster had. */
   readonly lastMarks?: readonly number[];
   /** True if this is a stack's state, even an empty one. Only a stack adopts a cluster, and only a stack can record consent. */
   readonly isOfStack?: true;
+  /** True if this run has adopted the recorded cluster. Other clusters' members then rejoin it. It is not stored. */
+  readonly isAdopted?: true;
   /** The value of `etcd.acceptRevision` in the last recorded run. Later runs ignore this same value, because it applies only once. */
   readonly acceptedRevision?: number;
   /** The value of `etcd.acceptCluster` in the last recorded run. */
@@ -200,6 +202,16 @@ export interface EtcdQuorum {
   readonly isLogPurged?: boolean;
   /** Numbers that change when a member starts empty, whatever its clock shows: the creation time in each log, and each directory's marks. Sorted. */
   readonly marks?: readonly number[];
+}
+
+/** A cluster on the nodes that is not the recorded one. */
+export interface ForeignCluster {
+  /** It has another ID, has started empty, or has a lower revision. */
+  readonly kind: "other" | "emptied" | "behind";
+  readonly evidence: string;
+  readonly nodes: readonly string[];
+  /** The nodes that still have the recorded cluster's data. */
+  readonly ownNodes: readonly string[];
 }
 
 export interface EtcdEvidence {

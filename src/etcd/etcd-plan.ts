@@ -3,7 +3,7 @@
 import type { Blocker } from "../core/blocker";
 import type { Finding } from "../core/finding";
 import type { ChangeReason } from "../nodes/change-reasons";
-import type { EtcdAssessment, EtcdMemberState } from "./assessment";
+import type { EtcdAssessment, EtcdMemberState, ForeignCluster } from "./assessment";
 import type { etcdReasons } from "./blocker-reasons";
 import type { EtcdStep } from "./steps";
 
@@ -27,6 +27,11 @@ export type EtcdDrift =
   | { readonly kind: "etcd-alarm"; readonly node: string; readonly alarm: string }
   | { readonly kind: "etcd-paused"; readonly node: string; readonly detail: string };
 
+/** Checks whether the blocker asks which cluster, or which copy of the data, is the right one. */
+export function isAboutIdentity({ reason }: EtcdBlocker): boolean {
+  return ["etcd-forked", "etcd-revision-went-back", "etcd-restore-source", "etcd-restore-used"].includes(reason);
+}
+
 /** The kind of the note that asks the operator to check a cluster before its revision is recorded. */
 export const unrecordedRevisionKind = "etcd-revision-unrecorded";
 
@@ -36,6 +41,8 @@ export const startedEmptyKind = "etcd-started-empty";
 /** The etcd plan for one observation of all nodes. */
 export interface EtcdPlan {
   readonly assessment: EtcdAssessment;
+  /** Set if the nodes have another cluster than the recorded one, and the plan does not restore over it. */
+  readonly foreign?: (ForeignCluster & { readonly refusal: EtcdBlocker }) | undefined;
   /** Only the first step may run before the nodes are observed again. The later steps only predict what will be planned next. */
   readonly steps: readonly EtcdStep[];
   readonly blockers: readonly EtcdBlocker[];

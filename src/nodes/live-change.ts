@@ -3,7 +3,6 @@
 
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { quoteWord } from "../core/quote";
 import { absolutePath, objectName } from "./names";
 
 /** A setting that exists on a node but not in the declaration. `up` does not revert it. */
@@ -60,11 +59,6 @@ export function allowsFileRollback(given: readonly Rollback[] | undefined, file:
 /** Returns the `from` for a file that may hold a credential. It is printed and committed, so it names the time of the last change. */
 export function consentByTime(changedAtSeconds = 0): string {
   return `changed:${Math.floor(changedAtSeconds)}`;
-}
-
-/** Returns the command that appends an entry to a stack's `allowRollback`. */
-export function rollbackCommand(given: readonly Rollback[] | undefined, consent: Rollback): string {
-  return `quorate config set quorate:allowRollback ${quoteWord(JSON.stringify([...(given ?? []), consent]))}`;
 }
 
 /**

@@ -79,7 +79,7 @@ export const declaredResources = {
         .number()
         .optional()
         .describe(
-          "Without kube-system: the Unix time by which that cluster was created. A later one is not accepted as this cluster.",
+          "The Unix time by which that cluster was created. Unless the UID of kube-system can be compared, a later one is not accepted as this cluster.",
         ),
       etcdLastMarks: z
         .array(z.number())

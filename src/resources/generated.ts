@@ -113,7 +113,7 @@ export interface ControlPlaneOutputs {
   readonly etcdLastCluster: pulumi.Output<string | undefined>;
   /** The UID of that cluster's kube-system namespace. */
   readonly etcdLastKubeSystem: pulumi.Output<string | undefined>;
-  /** Without kube-system: the Unix time by which that cluster was created. A later one is not accepted as this cluster. */
+  /** The Unix time by which that cluster was created. Unless the UID of kube-system can be compared, a later one is not accepted as this cluster. */
   readonly etcdLastCreatedBy: pulumi.Output<number | undefined>;
   /** Without kube-system: numbers that identify the members' write-ahead logs. One of them must remain. */
   readonly etcdLastMarks: pulumi.Output<readonly number[] | undefined>;

@@ -3,9 +3,12 @@
 import { X509Certificate } from "node:crypto";
 import { lstatSync } from "node:fs";
 import { expect } from "chai";
+import { updateFiles } from "../../src/control-plane/capture/files";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
 import { renderStep } from "../../src/control-plane/text/step-command";
 import { renewCertificates } from "../../src/nodes/steps/renew-certificates";
+import { observeNode } from "../../src/simulator";
+import { kubeadmWorld } from "../simulator/worlds";
 import { expectWording } from "../wording";
 import { encryptionPath, pki, usePkiNode } from "./pki-node";
 
@@ -94,6 +97,18 @@ describe("declared certificates and kubeconfigs", () => {
       node.change(signFor(2, "subjectAltName=IP:10.96.0.1"));
       expectLifetime(300);
     });
+  });
+
+  it("are captured without a lost name only together with an adopted cluster", () => {
+    node.change("leaf $P/apiserver $P/ca /CN=kube-apiserver $(printf %s $server | sed s/DNS:api.example,//)");
+    const { containers } = observeNode(kubeadmWorld(1), "cp-0", node.declare());
+    const observations = [{ ...node.observe(node.declare(), true), containers }];
+    const namesWith = (history: object) => {
+      const { files } = updateFiles(node.declare(), observations, { backups: [], ...history }, () => undefined);
+      return files["cp-0"][`${pki}/apiserver.crt`].names;
+    };
+    expect(namesWith({})).to.include("DNS:api.example");
+    expect(namesWith({ isAdopted: true })).not.to.include("DNS:api.example");
   });
 
   it("are in sync after a renewal with new keys, an added name and a move to that name", () => {

@@ -13,7 +13,9 @@ import { isRepaired } from "../../src/control-plane/doctor/repaired-causes";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
 import { noteUnusedFileConsents } from "../../src/control-plane/plan/changes/file-changes";
 import { planKeyFiles } from "../../src/control-plane/plan/keys/files";
+import { Planner } from "../../src/control-plane/plan/planner";
 import { renderStep } from "../../src/control-plane/text/step-command";
+import { actionsOf } from "../../src/core/advice";
 import { BackupKeySearch } from "../../src/runs/open/backup-keys";
 import { readBackupCopy } from "../../src/runs/open/key-copies";
 import { chooseBackup } from "../../src/runs/restore/pki-source";
@@ -80,12 +82,25 @@ describe("declared key material", () => {
   function expectRefusal({ writes, steps, blockers }, reason: string): void {
     expect([writes, steps, blockers[0]?.reason]).to.deep.equal([[], [], reason]);
     const lines = blockers.flatMap(({ message, nextStep }) => [message, String(nextStep)]);
-    expectWording(lines.map((line) => line.replace(/sha256:\w+/g, "sha256:ID")));
+    expectWording(lines.map((line) => line.replace(/sha256:\w+/g, "sha256:ID").replace(/-[0-9a-f]{10}\b/g, "-ID")));
   }
 
   function giveConsent({ blockers }): void {
-    settings = { ...settings, allowRollback: JSON.parse(/allowRollback '(.*?)'/.exec(blockers[0].nextStep)[1]) };
+    settings = { ...settings, accept: blockers[0].risks.map(({ id }) => id) };
   }
+
+  it("keeps a new service account key in later runs, once its risk was accepted", async () => {
+    node.change(newServiceAccountKey);
+    const { blockers, facts } = await plan();
+    const run = (recorded: object, accept?: readonly string[]) => {
+      const controlPlane = node.declare(undefined, { accept });
+      const planner = new Planner({ controlPlane, recorded, listSnapshots: () => ({ backups: [] }) });
+      const made = planner.plan(facts.observations);
+      return { drifts: made.drifts.filter(({ kind }) => kind === "certificate"), state: planner.settle(made) };
+    };
+    expect(run(run({}).state).drifts).not.to.be.empty;
+    expect(run(run({}, actionsOf(blockers[0]).at(-1).ids).state).drifts).to.deep.equal([]);
+  });
 
   it("gets its public parts back from the node itself", async () => {
     const before = ["ca.crt", "sa.pub"].map((name) => node.read(`${pki}/${name}`));

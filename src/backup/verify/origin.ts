@@ -1,6 +1,7 @@
 // Checks that a backup comes from the declared cluster, by its members and by the CAs in the stack's state. No node is contacted.
 
 import type { RecordedCas } from "../../certificates/observation";
+import { isCaCertificatePath } from "../../certificates/rules";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { type Advice, advice, bareKey, quorate } from "../../core/advice";
 import { type Finding, fault, note } from "../../core/finding";
@@ -56,7 +57,9 @@ function caFindings(
     );
   if (recordedCas === undefined)
     return unchecked("the stack's state records no CA", advice`run ${quorate("up", "--yes")}, which records the CAs`);
-  const files = archives?.flatMap((archive) => [...archive].filter(([path]) => path in recordedCas));
+  const files = archives?.flatMap((archive) =>
+    [...archive].filter(([path]) => path in recordedCas && isCaCertificatePath(path)),
+  );
   const match = compareCas({ ...identity?.etcdCaKeyIds, ...keyIdsByPath(files ?? []) }, recordedCas);
   if (match === "same") return [];
   // A CA may have been replaced since this backup.

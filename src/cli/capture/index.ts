@@ -28,6 +28,7 @@ import { checkDiscoveredRecovery, recoveryFields, recoveryLines } from "../../ru
 import { observeUndeclaredNodes } from "../../runs/open/observer";
 import { type CommandContext, commandName, locate, renderResult, requireConsent, runCommand } from "../context";
 import type { BackupChoice } from "../init/backup";
+import { acceptOption } from "../options/accept";
 import { refuseFoundationOptions, withFoundationOptions } from "../options/foundation";
 import { hasNodeOptions, type NodeOptions, nodesOf, withNodes } from "../options/nodes";
 import type { CapturedDeployment } from "./deployment";
@@ -53,6 +54,7 @@ export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions, P
 interface CommandOptions extends Omit<CaptureOptions, "stack"> {
   readonly stack?: string;
   readonly update?: boolean;
+  readonly accept?: readonly string[];
   readonly previewOnly?: boolean;
   readonly yes?: boolean;
 }
@@ -82,6 +84,9 @@ export function register(program: Command, context: CommandContext): void {
     .option("--update", "show the live changes as a diff and write them into the stack's existing declaration")
     .option("--preview-only", "with --update: only show the diff")
     .option("-y, --yes", "with --update: do not ask for confirmation; required without a terminal")
+    .addOption(
+      acceptOption("with --update: adopt the cluster or the keys that a refusal names with this ID (repeatable)"),
+    )
     .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
@@ -100,6 +105,8 @@ export function register(program: Command, context: CommandContext): void {
         throw inputError("--preview-only and --yes require --update", {
           hint: "add --update, or remove these options",
         });
+      if (options.accept !== undefined)
+        throw inputError("--accept requires --update", { hint: "add --update, or remove the option" });
       const { written, text } = (
         await withVerboseSetting(context.env, () =>
           prepareCapture({ ...options, stack, passphrase: locate(context, options) }),
@@ -113,7 +120,7 @@ function update(context: CommandContext, options: CommandOptions): Promise<numbe
   const { service, sshConfig, masters, etcd, force } = options;
   if (hasNodeOptions(options) || service.length > 0 || (sshConfig ?? masters ?? force) !== undefined || !etcd)
     throw inputError("--update reads the nodes and settings from the stack", {
-      hint: "combine it only with --stack, --cwd, --no-files, --preview-only, --yes and --json",
+      hint: "combine it only with --stack, --cwd, --no-files, --accept, --preview-only, --yes and --json",
     });
   refuseFoundationOptions(options);
   if (options.previewOnly !== true) requireConsent(context, options, "capture --update");

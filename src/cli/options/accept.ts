@@ -15,7 +15,8 @@ const parseId = repeatable((id: string, previous: readonly string[] = []) => {
   return union(previous, [id]);
 });
 
-export function acceptOption(): Option {
-  const description = "accept the risk that a refusal names with this ID, for this run only (repeatable)";
+export function acceptOption(
+  description = "accept the risk that a refusal names with this ID, for this run only (repeatable)",
+): Option {
   return new Option("--accept <id>", description).argParser(parseId);
 }

@@ -11,8 +11,13 @@ import { type KeyFacts, storedKeyScans } from "../plan/keys/sources";
 import { allKeyStates, matches, partnersOf } from "../plan/keys/states";
 import { objectToEncryption } from "./encryption";
 
-/** Returns why the live file may not replace its declared entry, or undefined if it may. */
-export function objectToUpdate(facts: KeyFacts, node: string, path: string): string | undefined {
+/** Returns why the live file may not replace its declared entry, or undefined if it may. `mayDrop` judges the names that a certificate has lost. */
+export function objectToUpdate(
+  facts: KeyFacts,
+  node: string,
+  path: string,
+  mayDrop: (hosts: readonly string[]) => boolean = () => false,
+): string | undefined {
   const { controlPlane, observations, history } = facts;
   const seen = valueIn(observedNode(observations, node)?.certificates);
   const entry = controlPlane.nodes[node]?.files?.[path];
@@ -31,6 +36,8 @@ export function objectToUpdate(facts: KeyFacts, node: string, path: string): str
     if (entry.authority !== undefined && !seen.authorities.some((ca) => ca.path === entry.authority))
       return `its CA ${entry.authority} is missing or damaged`;
     const fault = issuedFault(path, entry, issuedFactsOf(controlPlane, node, seen));
+    // kubespray lists every host in each certificate, and issues them again without a host that it has replaced.
+    if (fault?.kind === "name-missing" && mayDrop(fault.hosts)) return undefined;
     // The owner may have changed the endpoint or renamed the node.
     const isDamage = fault !== undefined && !["kubeconfig-wrong-server", "wrong-subject"].includes(fault.kind);
     return isDamage ? `it ${describeFault(fault)}` : undefined;

@@ -3,6 +3,7 @@
 
 import { keyNameOf, plainText } from "../../certificates/encryption-keys";
 import { type KeyMaterial, materialAt } from "../../certificates/observation";
+import { advice, quorate } from "../../core/advice";
 import { knownFields } from "../../core/known-fields";
 import { decryptionError } from "../../nodes/api/failures";
 import type { DeclaredFiles, FileDeclaration } from "../../nodes/files/declaration";
@@ -82,8 +83,7 @@ export function objectToEncryption(facts: Facts, node: string, path: string): Ob
     return {
       kind: "faulty",
       reason: `${apiServer} cannot decrypt the stored Secrets`,
-      nextStep:
-        "add the missing key to the file under its old name, restart the API server, and run this command again; or run `quorate preview` to see how to go back",
+      nextStep: advice`add the missing key to the file under its old name, restart the API server, and run this command again; or run ${quorate("preview")} to see how to go back`,
     };
   // Automatic reload is no exception, even for a file that only adds a key. The reload may be due or have failed, the API server may
   // have written data with a version in between, and it serves Secrets from its cache.

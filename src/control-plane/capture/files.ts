@@ -1,6 +1,7 @@
 // Updates the declared files of all nodes for `quorate capture --update`, and describes the changes without any credential.
 
 import { isDeepStrictEqual } from "node:util";
+import { advice, quorate } from "../../core/advice";
 import { isEqualJson, type JsonObject } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import type { PropertyChange } from "../../core/property-diff";
@@ -16,8 +17,10 @@ import { declareCredentials } from "../discover/credentials";
 import { discoverFiles } from "../discover/files";
 import { moveOf } from "../plan/certificates/names";
 import { compare } from "../plan/changes/guard";
+import { findFormerHosts } from "../plan/gate/former-hosts";
 import type { History } from "../plan/history";
 import type { KeyFacts } from "../plan/keys/sources";
+import { guardEtcd } from "../plan/propose/etcd";
 import { objectToUpdate, rotatedOnPeers } from "./credentials";
 import { asUnverified, objectToEncryption } from "./encryption";
 import {
@@ -56,6 +59,10 @@ export function updateFiles(
   origin?: FileOrigin,
 ): FilesUpdate {
   const comparison = compare(controlPlane, observations, history.lastApplied);
+  const former = findFormerHosts(
+    controlPlane,
+    guardEtcd(controlPlane, observations, history, () => [])?.plan.assessment,
+  );
   const files: Record<string, DeclaredFiles | undefined> = {};
   const kept: KeptFile[] = [];
   const wanted = (all: DeclaredFiles) =>
@@ -75,7 +82,9 @@ export function updateFiles(
       const found = wanted(discoverFiles(node));
       const live = { node, found, problem, comparison, origin };
       const update = updateNodeFiles(live, declared);
-      const credentials = updateCredentials({ controlPlane, observations, history }, live);
+      const mayDrop = (hosts: readonly string[]): boolean =>
+        problem === undefined && (history.isAdopted === true || hosts.some((host) => former.includes(host)));
+      const credentials = updateCredentials({ controlPlane, observations, history }, live, mayDrop);
       const all = { ...update.files, ...credentials.files };
       if (Object.keys(all).length > 0) files[name] = all;
       kept.push(...update.kept, ...credentials.kept);
@@ -85,7 +94,7 @@ export function updateFiles(
 }
 
 /** Returns the new entries of a node's keys, certificates and kubeconfigs. */
-function updateCredentials(facts: KeyFacts, update: NodeUpdate) {
+function updateCredentials(facts: KeyFacts, update: NodeUpdate, mayDrop: (hosts: readonly string[]) => boolean) {
   const { node, found } = update;
   const declared = facts.controlPlane.nodes[node.node]?.files ?? {};
   const parsed = declareCredentials(node);
@@ -104,7 +113,8 @@ function updateCredentials(facts: KeyFacts, update: NodeUpdate) {
     const live = seen?.kind === old.kind ? keepingAttributes(old, seen) : undefined;
     if (isEqualJson(live as JsonObject, declared[path] as JsonObject)) continue;
     const idle = live && findIdleReader(node, live);
-    const reason = objectToUpdate(facts, node.node, path) ?? (idle && `${idle} is not running steadily with it`);
+    const reason =
+      objectToUpdate(facts, node.node, path, mayDrop) ?? (idle && `${idle} is not running steadily with it`);
     // A key counts at once, because its reader may load it at any time. A kubeconfig's new server may be a typo.
     const needsLoad =
       declared[path]?.kind === "issued" && live !== undefined && observed !== undefined && path.endsWith(".conf");
@@ -131,8 +141,7 @@ function updateCredentials(facts: KeyFacts, update: NodeUpdate) {
 function editConflict(node: string, path: string, { kind }: FileDeclaration): KeptFile {
   if (kind !== "key")
     return { node, path, kind: "conflict", reason: "its subject or server was edited in the project" };
-  const nextStep =
-    "run `quorate preview` to see how to get the declared version; to adopt the live file instead, undo your edit and run this command again";
+  const nextStep = advice`run ${quorate("preview")} to see how to get the declared version; to adopt the live file instead, undo your edit and run this command again`;
   return { node, path, kind: "conflict", reason: "its fingerprint was edited in the project", nextStep };
 }
 

@@ -3,6 +3,7 @@
 
 import { posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import type { Advice } from "../../core/advice";
 import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { manifestFileName, type NodeDeclaration } from "../../nodes/declaration";
@@ -28,7 +29,7 @@ export interface KeptFile {
   readonly kind: "unobserved" | "unhealthy" | "faulty" | "unloaded" | "edited" | "conflict";
   readonly reason: string;
   /** Default: the usual next step for this kind. */
-  readonly nextStep?: string;
+  readonly nextStep?: Advice;
 }
 
 export interface FileOrigin {

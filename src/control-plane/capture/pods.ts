@@ -1,6 +1,7 @@
 // Builds declared Pods from the manifests of healthy nodes. Pods that differ between the control-plane nodes only in node name and
 // address become one shared template. All other Pods are declared per node.
 
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { isEqualJson, type JsonObject, mapStrings } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
@@ -96,7 +97,7 @@ function captureAlike(nodes: readonly ObservedNode[], broken: readonly BrokenNod
   if (broken.length > 0 && differing.length > 0)
     throw inputError(
       `cannot infer the manifests for ${broken.map(({ node }) => node).join(", ")}: the healthy nodes differ in ${differing.join(", ")}`,
-      { hint: "repair the broken node by hand, then run `quorate capture` again" },
+      { hint: advice`repair the broken node by hand, then run ${quorate("capture")} again` },
     );
   for (const { node, observed } of broken) {
     const pods = observed === undefined ? {} : templatesOf(observed);

@@ -2,6 +2,7 @@
 
 import { Consents } from "../../core/consent";
 import type { GivenConsents } from "../../core/consent/table";
+import { parseHexId } from "../../etcd/member-id";
 import type { ControlPlaneDeclaration } from "../declaration";
 
 /** `ofRun` has the consents that are not part of the declaration. */
@@ -10,6 +11,7 @@ export function consentsOf(controlPlane: ControlPlaneDeclaration, ofRun: GivenCo
     accept: controlPlane.accept,
     allowRollback: controlPlane.allowRollback,
     repairSeveral: controlPlane.repairSeveral,
+    replaceMemberIds: controlPlane.etcd?.replaceMemberIds?.map(parseHexId),
     ...ofRun,
   });
 }

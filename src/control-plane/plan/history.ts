@@ -1,6 +1,7 @@
 // Types for the planner's input from earlier runs: the stack's state and the snapshots on the operator's machine.
 
 import type { KeyMaterial, RecordedCas } from "../../certificates/observation";
+import type { AcceptedRisk } from "../../core/consent/risk";
 import type { EtcdHistory } from "../../etcd/assessment";
 import type { LastApplied } from "../../nodes/live-change";
 import type { BackupFiles } from "../backup-files";
@@ -26,6 +27,8 @@ export type StoredSnapshots = Pick<EtcdHistory, "backups" | "variants" | "direct
 export type RecordedState = Omit<EtcdHistory, keyof StoredSnapshots> & {
   readonly lastApplied?: LastApplied;
   readonly lastAuthorities?: RecordedCas;
+  /** The changes of identity that this run has accepted. They are not stored. */
+  readonly adoptions?: readonly AcceptedRisk[];
 };
 
 export interface KeyHistory extends Pick<RecordedState, "lastAuthorities"> {

@@ -26,6 +26,7 @@ import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyApprovalRules, applyScopeRules, gateThen, type Pass } from "./holds/apply";
 import type { DeclaredPart, PassFacts } from "./holds/facts";
 import { requestApiChecks } from "./keys/in-memory";
+import { adoptAccepted } from "./propose/adoption";
 import { planControlPlane } from "./propose/control-plane";
 import type { EtcdPlanner } from "./propose/etcd";
 import { withoutRetired } from "./propose/retirement";
@@ -108,6 +109,7 @@ export class Planner {
 
   /** Plans from the observations of the declared nodes and of the retired nodes that have `access`. */
   plan(observed: readonly NodeObservation[]): Plan {
+    this.known = adoptAccepted(this.known, () => this.inputFor(observed), this.options.controlPlane);
     const facts = this.factsFor(observed);
     const { controlPlane, observations, declares } = facts;
     this.lastObservations = observations;
@@ -123,6 +125,7 @@ export class Planner {
       // Hold the steps that have no reason, or a risk without consent.
       gateThen(applyApprovalRules, withWaitsInScope, (plan) => reportIgnored(plan, controlPlane)),
       // Word the result.
+      (plan) => withAccepted(plan, { accepted: this.known.adoptions ?? [] }),
       withNextActions,
       reconcileRemedies,
       (plan) => this.wordAdvice(plan),
@@ -171,7 +174,8 @@ export class Planner {
     const observed = [this.known.lastApplied, this.options.controlPlane, this.lastObservations] as const;
     const lastApplied = recordLoaded(recordApplied(...observed), ...observed);
     const lastAuthorities = this.casToRecord();
-    return { ...this.settleEtcd(plan), ...knownFields({ lastApplied, lastAuthorities }) };
+    const { isAdopted: _isAdopted, adoptions: _adoptions, ...ofEtcd } = this.settleEtcd(plan);
+    return { ...ofEtcd, ...knownFields({ lastApplied, lastAuthorities }) };
   }
 
   /**
@@ -186,7 +190,7 @@ export class Planner {
   /** Returns the UID or the creation time to record after a refresh, if the state has a cluster without one. */
   adoptIdentity(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
     const { lastRevision, lastKubeSystem } = this.options.recorded;
-    const isDoubtful = plan.drifts.length + plan.blockers.length > 0;
+    const isDoubtful = plan.drifts.length + plan.blockers.length > 0 || this.known.isAdopted === true;
     if (lastRevision === undefined || lastKubeSystem !== undefined || isDoubtful) return {};
     return this.identityOf(plan);
   }

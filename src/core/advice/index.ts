@@ -83,6 +83,11 @@ export function doing(action: NextAction, text: Advice): Advice {
   return of({ kind: "action", action }, ...partsOf(text));
 }
 
+/** Keeps the text, but lists none of its actions in `nextActions`. */
+export function withoutActions(given: Advice): Advice {
+  return of(...partsOf(given).filter((part) => typeof part === "string" || part.kind !== "action"));
+}
+
 /** A config key or the input of the same name, in backticks: `configKey("certificates", "{}")`. */
 export function configKey(path: string, value?: string): Advice {
   return of({ kind: "key", path, value });

@@ -63,7 +63,7 @@ function aliasFor<Kind extends RiskKind>(risk: Risk<Kind>, given: GivenConsents)
 /** Returns the plan with these accepted risks added to its own. */
 export function withAccepted<Plan extends { readonly accepted?: readonly AcceptedRisk[] }>(
   plan: Plan,
-  { accepted }: Consents,
+  { accepted }: Pick<Consents, "accepted">,
 ): Plan {
   const added = accepted.filter(({ id }) => !plan.accepted?.some((own) => own.id === id));
   return added.length === 0 ? plan : { ...plan, accepted: [...(plan.accepted ?? []), ...added] };

@@ -28,6 +28,13 @@ interface RiskFacts extends RestoreRiskFacts {
   "unexplained-stop": { readonly taskIds: readonly number[] };
   /** `known` lists the cluster IDs and revisions that etcd had reached. The live revision would change with every write. */
   "backup-of-older-data": { readonly clusterId: string; readonly known: readonly string[] };
+  "adopt-cluster": AdoptedCluster;
+  "adopt-emptied": AdoptedCluster;
+  "adopt-revision": AdoptedCluster;
+  "keep-cluster": AdoptedCluster;
+  "adopt-keys": { readonly keyIds: readonly string[]; readonly recorded: readonly string[] };
+  "replace-member": { readonly memberId: string; readonly month: string };
+  "former-host": { readonly subject: string; readonly hosts: readonly string[]; readonly members: readonly string[] };
   "last-copy": { readonly subject: string; readonly incarnation: string };
   "data-switch": { readonly from: string; readonly to: string; readonly changedAt: number | undefined };
   "unproven-manifest": { readonly pod: string; readonly incarnation: string; readonly triedOn: string };
@@ -43,6 +50,16 @@ interface RiskFacts extends RestoreRiskFacts {
   };
   "revert-file": FileFacts;
   "overwrite-key": FileFacts;
+}
+
+interface AdoptedCluster {
+  readonly clusterId: string;
+  /** The name that no emptied cluster shares, such as the UID of kube-system. */
+  readonly name: string | undefined;
+  /** The cluster and the revision in the stack's state. */
+  readonly recorded: string;
+  /** The IDs of the other clusters on the nodes. */
+  readonly discarded: readonly string[];
 }
 
 export type RiskKind = keyof RiskFacts;

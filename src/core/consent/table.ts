@@ -14,6 +14,11 @@ export interface GivenConsents {
   readonly repairSeveral?: boolean | undefined;
   readonly mustRun?: readonly string[] | undefined;
   readonly acceptOlder?: boolean | undefined;
+  /** The next two are `etcd.acceptCluster` and `etcd.acceptRevision`, if they have selected the cluster that the plan keeps. */
+  readonly keptCluster?: string | undefined;
+  readonly keptRevision?: number | undefined;
+  readonly replaceMemberIds?: readonly (string | undefined)[] | undefined;
+  readonly acceptAuthorities?: readonly string[] | undefined;
   /** The nodes selected with `--node`. */
   readonly onlyNodes?: readonly string[] | undefined;
   /** True once this run has taken a file back. */
@@ -52,6 +57,22 @@ const fileRollback: Alias<"untested-edit" | "revert-file" | "overwrite-key"> = {
   scope: "with this `file` and `from`",
   covers: ({ facts }, { allowRollback = [] }) =>
     allowRollback.some(({ file, from }) => file === facts.path && from === facts.from),
+};
+
+const ofAdoption = {
+  facts: "the kept cluster, the other clusters on the nodes, and the cluster and revision in the stack's state",
+  aliases: [
+    {
+      name: "etcd.acceptCluster",
+      scope: "for the cluster that it names, which for an emptied cluster takes the new UID of kube-system",
+      covers: (_risk: Risk, { keptCluster }: GivenConsents): boolean => keptCluster !== undefined,
+    },
+    {
+      name: "etcd.acceptRevision",
+      scope: "once, for a cluster that was restored by hand or has no kube-system",
+      covers: (_risk: Risk, { keptRevision }: GivenConsents): boolean => keptRevision !== undefined,
+    },
+  ],
 };
 
 export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
@@ -107,6 +128,53 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
         covers: (_, { acceptOlder }) => acceptOlder === true,
       },
     ],
+  },
+  "adopt-cluster": {
+    meaning:
+      "The stack adopts an etcd cluster with another ID, such as one that kubespray has recovered. It may lack data.",
+    ...ofAdoption,
+  },
+  "adopt-emptied": {
+    meaning: "The stack adopts an etcd that has started empty. Workers that connect to it stop their pods.",
+    ...ofAdoption,
+  },
+  "adopt-revision": {
+    meaning: "The stack adopts its cluster at a lower revision. The writes above that revision stay lost.",
+    ...ofAdoption,
+  },
+  "keep-cluster": {
+    meaning:
+      "The nodes disagree about the cluster, and one side is kept. The other members archive their data and rejoin.",
+    ...ofAdoption,
+  },
+  "adopt-keys": {
+    meaning:
+      "The stack adopts a new CA or service account key. Kubeconfigs, workers and tokens that depend on the old one stop working.",
+    facts: "the new keys and the recorded ones",
+    aliases: [
+      {
+        name: "certificates.acceptAuthorities",
+        scope: "for the keys that it lists",
+        covers: ({ facts }, { acceptAuthorities = [] }) => facts.keyIds.every((id) => acceptAuthorities.includes(id)),
+      },
+    ],
+  },
+  "replace-member": {
+    meaning:
+      "An etcd member is replaced without proof that its data is damaged, or without a copy of data that differs.",
+    facts: "the member's ID and the month",
+    aliases: [
+      {
+        name: "etcd.replaceMemberIds",
+        scope: "for the members that it lists",
+        covers: ({ facts }, { replaceMemberIds = [] }) => replaceMemberIds.includes(facts.memberId),
+      },
+    ],
+  },
+  "former-host": {
+    meaning: "A working manifest, file or certificate is changed to name a host that is no longer an etcd member.",
+    facts: "the file, the hosts and etcd's member list",
+    aliases: [],
   },
   "last-copy": {
     meaning: "A step stops the last working copy of a service that normally has several.",

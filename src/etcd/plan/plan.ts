@@ -12,7 +12,7 @@ import { discardMisroutedAnswers } from "./assess/misrouting";
 import { withRetiredVoters } from "./assess/retired-voters";
 import { unsafeStartBlocker } from "./assess/unsafe-start";
 import { driftsOf, notesOf } from "./findings";
-import { memberBlockers, timeoutBlocker } from "./members/blockers";
+import { memberBlockers, replacementRisk, timeoutBlocker } from "./members/blockers";
 import { withFailedStarts } from "./members/failed-starts";
 import { pauseBlocker, planPauses } from "./members/pause-before-start";
 import { awaitPendingRestarts } from "./members/pending-restarts";
@@ -25,9 +25,10 @@ import { asChain } from "./step-condition";
 import { requireRestoreTools, requireTools } from "./tools";
 import { afterUpgradeSnapshot } from "./upgrade";
 import { planWithQuorum } from "./with-quorum";
-import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
+import { type MembersPlan, planWithoutQuorum, refuseForeign } from "./without-quorum";
 
-function assess(given: EtcdPlanInput): Planning {
+/** Assesses the members, including the retired ones that still vote. */
+export function assess(given: EtcdPlanInput): Planning {
   const merged = withRetiredVoters(given);
   // Ties between nodes are broken by name, whatever order the probes finished in.
   const views = [...merged.views].sort((a, b) => (a.node < b.node ? -1 : 1));
@@ -60,7 +61,7 @@ export function forecastRestore(given: EtcdPlanInput): readonly EtcdStep[] {
 
 /** Returns etcd's steps and blockers, and the members that must not be started in the meantime. */
 export function planEtcd(given: EtcdPlanInput): EtcdPlan {
-  const planning = assess(given);
+  const planning = withAcceptedReplacements(given, assess(given));
   const { input, assessment } = planning;
   const { clusterState, quorum } = assessment;
   const planned = planMembers(planning);
@@ -69,16 +70,35 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
   // A timeout in the middle of a restore must not let the API servers start.
   const mayBeRestoring = quorum === undefined && clusterState.kind === "timed-out" && input.etcd.restore !== undefined;
   const pauses = planPauses(planning);
+  const foreign =
+    quorum === undefined && planned.isRestoring !== true ? refuseForeign(planning, part.blockers) : undefined;
   return {
     assessment,
+    ...(foreign && { foreign }),
     steps: asChain(planning, part.steps),
-    blockers: part.blockers,
+    blockers:
+      foreign === undefined || part.blockers.includes(foreign.refusal)
+        ? part.blockers
+        : [foreign.refusal, ...part.blockers],
     drifts: driftsOf(planning),
     notes: notesOf(planning),
     pauses,
     mustRunOn: irreplaceable(planning, pauses),
     mustHoldWriters: mayBeRestoring || (planned.isRestoring === true && part.steps.length > 0),
   };
+}
+
+/** Assesses the members again if the operator has agreed that the data of one is damaged. */
+function withAcceptedReplacements(given: EtcdPlanInput, planning: Planning): Planning {
+  const accepted = planning.assessment.members
+    .filter(({ state }) => ["start-failed", "crash-looping", "corrupt", "quarantined"].includes(state))
+    .flatMap(({ node }) => {
+      const id = etcdOf(planning, node)?.data.identity?.memberId;
+      return id !== undefined && given.consents?.accepts(replacementRisk(planning, node, id)) ? [id] : [];
+    });
+  if (accepted.length === 0) return planning;
+  const replaceMemberIds = [...(given.etcd.replaceMemberIds ?? []), ...accepted];
+  return assess({ ...given, etcd: { ...given.etcd, replaceMemberIds } });
 }
 
 function planMembers(planning: Planning): MembersPlan {

@@ -83,13 +83,14 @@ function suspectMajority(planning: QuorumPlanning, node: string): EtcdBlocker {
 }
 
 function noSpaceBlocker(planning: QuorumPlanning, node: string, id: MemberId): EtcdBlocker {
-  const consent = replacementConsent(planning, id);
+  const consent = replacementConsent(planning, node, id);
   return {
     reason: "etcd-disk-full",
     where: node,
     message: `the data on ${node} differs from the majority's and may be the correct version, so the member is not replaced without a backup: ${snapshotObstacle(planning, node)}`,
-    nextStep: `free up space on ${node}, or declare etcd.snapshotDirectory on a disk with enough space; to replace the member without a backup, ${consent.text}`,
+    nextStep: advice`free up space on ${node}, or declare etcd.snapshotDirectory on a disk with enough space; to replace the member without a backup, ${consent.text}`,
     nextActions: [{ kind: "fix-node", node, problem: "disk-space" }, consent.action],
+    risks: consent.risks,
   };
 }
 

@@ -2,6 +2,7 @@
 
 import type { AssessedMember, EtcdClusterState } from "../assessment";
 import type { EtcdRestore } from "../declaration";
+import { type EtcdBlocker, type EtcdPlan, isAboutIdentity } from "../etcd-plan";
 import { declaredCluster } from "../membership";
 import { isStartable } from "../observation";
 import { etcdOf, hasNeverJoined, type Planning } from "../planning";
@@ -9,6 +10,7 @@ import { startMember } from "../steps/start-member";
 import { stopMember } from "../steps/stop-member";
 import { waitForMember } from "../steps/wait-for-member";
 import { acceptedRevision, isRestoreLeftOver } from "./assess/cluster-identity";
+import { findForeignCluster } from "./assess/foreign-cluster";
 import { minimumRevisionOf } from "./assess/minimum-revision";
 import { diskFullBlocker } from "./disk-space";
 import { deadAddressBlockers, memberBlockers } from "./members/blockers";
@@ -18,7 +20,13 @@ import { type PlanPart, refuse } from "./plan-part";
 import { memberListBlocker, startBlocker } from "./preflight";
 import { restoreQuorum } from "./restore";
 import { isRestoredData, restoreGoal } from "./restore/goal";
-import { countMissingVoters, forkBlocker, lostBlocker, unknownBlockers } from "./restore/quorum-blockers";
+import {
+  countMissingVoters,
+  foreignDiskBlocker,
+  forkBlocker,
+  lostBlocker,
+  unknownBlockers,
+} from "./restore/quorum-blockers";
 import { hasFailed, isUnread, servingSources } from "./restore/sources";
 
 type LostQuorum = Extract<EtcdClusterState, { readonly kind: "quorum-lost" }>;
@@ -55,6 +63,23 @@ export function planWithoutQuorum(planning: Planning): MembersPlan {
     default:
       return refuse(...memberBlockers(planning));
   }
+}
+
+/** Returns the cluster that the plan must leave alone, with the blocker that says why. */
+export function refuseForeign(planning: Planning, blockers: readonly EtcdBlocker[]): EtcdPlan["foreign"] {
+  const { etcd, history } = planning.input;
+  const foreign = findForeignCluster(planning.input);
+  if (foreign === undefined) return undefined;
+  const reported = blockers.find(isAboutIdentity);
+  if (reported !== undefined) return { ...foreign, refusal: reported };
+  if (etcd.restore !== undefined && !isRestoreLeftOver(etcd, history)) {
+    // A restore whose source is accepted may still need certificates, files or a container runtime first.
+    const refusal = restoreQuorum(planning, etcd.restore).blockers.find(isAboutIdentity);
+    return refusal && { ...foreign, refusal };
+  }
+  const own = foreignDiskBlocker(planning, foreign);
+  const lost = own.risks === undefined ? blockers.find(({ reason }) => reason === "etcd-quorum-lost") : undefined;
+  return { ...foreign, refusal: lost ?? own };
 }
 
 /** States that keep a member's vote from being counted. Each state has its own blocker. */

@@ -56,6 +56,7 @@ export function planFileUpdate(
   stack: Stack,
   declared: ControlPlaneDeclaration,
   { adopted, etcdVersion }: Pick<DeclarationUpdate, "adopted" | "etcdVersion">,
+  acceptedIds: readonly string[] = [],
 ): FileUpdate | undefined {
   const { settings, nodes, folder, files, basis } = readDeclaration(stack);
   const isFromFile = ({ node: name, pod }: (typeof adopted)[number]) => {
@@ -70,18 +71,26 @@ export function planFileUpdate(
   if (!adopted.every(isFromFile)) return undefined;
   if (etcdVersion !== undefined && textAt(settings, "etcd", "version") !== etcdVersion.from) return undefined;
   const version = etcdVersion === undefined ? [] : [{ key: "quorate:etcd", path: ["version"], value: etcdVersion.to }];
-  if (folder === undefined || adopted.length === 0) return { edits: [], settings: version, basis };
+  if (acceptedIds.length > 0 && settings.topology === undefined) return undefined;
+  // The next `up` records the adoption in the stack's state.
+  const accept = {
+    key: "quorate:accept",
+    path: [],
+    value: JSON.stringify([...(declared.accept ?? []), ...acceptedIds]),
+  };
+  const changed = acceptedIds.length === 0 ? version : [...version, accept];
+  if (folder === undefined || adopted.length === 0) return { edits: [], settings: changed, basis };
   const updated = updateManifests(files, nodes, adopted);
   const modeOf = (file: string) => {
     const source = files.has(file) ? file : fileOfPod(files, path.parse(file).name);
     return source === undefined ? 0o600 : fs.statSync(path.join(folder, source)).mode & 0o777;
   };
   const reason = whyShared(stack.project, stack.name, folder, files);
-  if (reason === undefined) return { edits: editsOf(folder, files, updated, modeOf), settings: version, basis };
+  if (reason === undefined) return { edits: editsOf(folder, files, updated, modeOf), settings: changed, basis };
   const own = freeFolder(stack, "manifests");
   const moved = { key: "quorate:manifests", path: [], value: path.relative(stack.project.programDirectory, own) };
   const copied = { from: folder, to: own, reason };
-  return { edits: editsOf(own, new Map(), updated, modeOf), settings: [moved, ...version], copied, basis };
+  return { edits: editsOf(own, new Map(), updated, modeOf), settings: [moved, ...changed], copied, basis };
 }
 
 function editsOf(

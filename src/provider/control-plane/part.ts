@@ -43,6 +43,7 @@ import { repairOutcome } from "../../runs/record/outcome";
 import { planSecrets, shownSecrets } from "../../runs/record/plan-secrets";
 import type { RunRecorder } from "../../runs/record/recorder";
 import {
+  adoptionReasons,
   controlPlaneOutputs,
   podNamesOf,
   reasonsOf,
@@ -207,7 +208,11 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     outputs: controlPlaneOutputs,
     expectedOutputs: (inputs, observed) =>
       controlPlaneOutputs(inputs, { ...observed, podNames: keptPodNames(observed.controlPlane, observed.podNames) }),
-    reasons: ({ controlPlane, plan }) => [...reasonsOf(plan), ...undeclaredCaReasons(controlPlane, plan)],
+    reasons: ({ controlPlane, plan }) => [
+      ...reasonsOf(plan),
+      ...undeclaredCaReasons(controlPlane, plan),
+      ...adoptionReasons(plan),
+    ],
 
     async converge(inputs, context) {
       cache.clear();

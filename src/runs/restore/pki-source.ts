@@ -84,7 +84,10 @@ function hasRecordedKeys(
   const isWanted = (path: string) => isWithin(path, paths);
   const cas = knownCas(controlPlane, history().lastAuthorities);
   const hasCas = Object.entries(cas).every(
-    ([path, ids]) => !files.has(path) || sharesFingerprint(ids, keyIdsIn("certificate", String(files.get(path)))),
+    ([path, ids]) =>
+      !files.has(path) ||
+      !isCaCertificatePath(path) ||
+      sharesFingerprint(ids, keyIdsIn("certificate", String(files.get(path)))),
   );
   const hasKeys = filesOfKind(controlPlane, node, "key")
     .filter(([path]) => isWanted(path))

@@ -4,6 +4,7 @@ import type { Drift, Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { DeclaredPodNames } from "../../control-plane/inputs/live-inputs";
 import type { RecordedState } from "../../control-plane/plan/history";
+import { isUnrecordedAdoption } from "../../control-plane/plan/propose/adoption";
 import { renderDrift } from "../../control-plane/text/plan-text";
 import { type Finding, fault } from "../../core/finding";
 import { blockerSentence } from "../../core/finding-text";
@@ -68,6 +69,11 @@ export function undeclaredCaReasons({ certificates }: ControlPlaneDeclaration, {
   return certificates === undefined
     ? drifts.filter(({ kind }) => kind === "certificate").map((drift) => renderDrift(drift))
     : [];
+}
+
+/** Only an update records an adoption, so a refresh must not report that everything is in sync. */
+export function adoptionReasons({ accepted = [] }: Plan): readonly string[] {
+  return accepted.filter(isUnrecordedAdoption).map(({ id }) => `the adoption ${id} is not recorded yet`);
 }
 
 /** Returns the same problems as `reasonsOf`, but as findings and without the blockers. For a pod, `cause` is its container's error. */

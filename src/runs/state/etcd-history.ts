@@ -87,13 +87,15 @@ export function storedSnapshotsOf(
 export function retireSnapshotsAfterRestore(
   { etcd }: ControlPlaneDeclaration,
   plan: Plan,
-  { lastClusterId }: RecordedState,
+  { lastClusterId, isAdopted }: RecordedState,
 ): void {
   const quorum = plan.etcd?.assessment.quorum;
   if (etcd === undefined || quorum === undefined) return;
   const restore = quorum.isRestored ? etcd.restore : undefined;
   const isReplaced =
-    isAcceptedByName(etcd, quorum) || (lastClusterId !== undefined && lastClusterId !== quorum.clusterId);
+    isAdopted === true ||
+    isAcceptedByName(etcd, quorum) ||
+    (lastClusterId !== undefined && lastClusterId !== quorum.clusterId);
   if (restore === undefined && !isReplaced) return;
   const newer = findStoredSnapshots(etcd, lastClusterId).filter(
     ({ revision, isUnconfirmed }) => isUnconfirmed !== true && revision > quorum.revision,

@@ -90,6 +90,7 @@ describe("a replaced CA", () => {
         const edit = refused[0]?.nextActions?.find((action) => action.kind === "edit-declaration");
         const accepted = run([regenerated], stateOf(1), { acceptAuthorities: edit?.edits[0]?.value });
         expect(accepted.kinds).to.include("renewCertificates");
+        expect(accepted.plan.accepted?.map(({ by }) => by)).to.deep.equal(["certificates.acceptAuthorities"]);
         expect(run([regenerated], accepted.state).refused).to.deep.equal([]);
       });
 

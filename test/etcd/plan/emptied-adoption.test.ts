@@ -72,7 +72,7 @@ describe("an etcd without Kubernetes", () => {
       const { blockers } = plan(recorded, [purged(justNow)]);
       const acceptCluster = `${clusterId}@${justNow}`;
       expect(blockers[0]?.message).to.contain("may have started empty");
-      expect(blockers[0]?.nextStep.toString()).to.contain(`acceptCluster ${acceptCluster}`);
+      expect(blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${acceptCluster}`);
       expect(refusals(recorded, [purged(justNow), status({ revision: 5 })], { acceptCluster })).to.deep.equal([]);
     });
 
@@ -87,9 +87,7 @@ describe("an etcd without Kubernetes", () => {
 
     it("needs consent once if nothing shows its age [guard: trust-cluster-of-unknown-age]", () => {
       const acceptCluster = `${clusterId}@77`;
-      expect(plan(recorded, [marked(77)]).blockers[0]?.nextStep.toString()).to.contain(
-        `acceptCluster ${acceptCluster}`,
-      );
+      expect(plan(recorded, [marked(77)]).blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${acceptCluster}`);
       expect(refusals(recorded, [marked(77)], { acceptCluster })).to.deep.equal([]);
       const outputs = etcdStateOutputs({ ...recorded, ...originToRecord(...serving(marked(77)), recorded) });
       expect(refusals({ ...recordedState(outputs), backups: [] }, [marked(77)])).to.deep.equal([]);
@@ -115,7 +113,7 @@ describe("an etcd without Kubernetes", () => {
     expect(refusals(history, [copied])).to.deep.equal([]);
     // An emptied cluster looks like this too, once all its members were replaced.
     expect(refusals(history, [restored])).to.deep.equal(["etcd-forked"]);
-    expect(plan(history, [restored]).blockers[0]?.nextStep.toString()).to.contain(`acceptCluster ${clusterId}@78`);
+    expect(plan(history, [restored]).blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${clusterId}@78`);
     expect(refusals(history, [restored], { acceptCluster: `${clusterId}@78` })).to.deep.equal([]);
   });
 
@@ -151,9 +149,9 @@ describe("an etcd without Kubernetes", () => {
     expect(recordedState(etcdStateOutputs(recorded)).lastCreatedBySeconds).to.equal(longAgo);
   });
 
-  it("gets no time if it has kube-system, or may have it", () => {
-    for (const store of [namespace(longAgo), fields({ kubeSystem: undefined })])
-      expect(createdBy(...serving(store, created(longAgo)), oldState)).to.equal(undefined);
+  it("gets a time with kube-system too, but none if its store could not be read", () => {
+    expect(createdBy(...serving(namespace(longAgo), created(longAgo)), oldState)).to.equal(longAgo);
+    expect(createdBy(...serving(fields({ kubeSystem: undefined }), created(longAgo)), oldState)).to.equal(undefined);
   });
 });
 
@@ -170,9 +168,10 @@ describe("a cluster without a recorded identity", () => {
       for (const { store, name } of emptied) {
         const { assessment, steps, blockers } = plan(history, [store, beside()]);
         expect([assessment.quorum, steps, blockers[0]?.reason]).to.deep.equal([undefined, [], "etcd-forked"]);
-        expect(blockers[0]?.nextStep.toString())
-          .to.match(/^run `quorate restore --data-dir cp-0:\S+member.bak --roll-back`/)
-          .and.contain(`acceptCluster ${name}`);
+        expect(blockers[0]?.nextStep.toString()).to.match(
+          /^run `quorate restore --data-dir cp-0:\S+member.bak --roll-back`/,
+        );
+        expect(blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${name}`);
         expect(refusals(history, [store, beside()], { acceptCluster: clusterId })).to.deep.equal(["etcd-forked"]);
         expect(plan(history, [store, beside()], { acceptCluster: name }).assessment.clusterState.kind).to.equal(
           "healthy",

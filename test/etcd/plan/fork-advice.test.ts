@@ -49,7 +49,7 @@ describe("a restored cluster with an undeclared voter, after the old members cam
   it("is the first choice once that voter is declared", () => {
     const all = [...views, ...healthyViews(restored, ["cp-3"])];
     const { blockers } = plan(all, { ...recorded, lastClusterId: restored.clusterId }, 4);
-    expect(blockers[0]?.snippet?.choices?.[0]?.title).to.include("running on cp-0, cp-3, revision 101");
+    expect(blockers[0]?.nextStep.toString()).to.match(/^to keep the [a-z ]*running on cp-0, cp-3, revision 101/);
   });
 
   it("stays in the simulator when the old members come back, and wins once its voter is declared", () => {
@@ -105,14 +105,14 @@ describe("a member that was started with --force-new-cluster", () => {
     const logging: Change = (etcd) => ({ ...exited(etcd), loggedMembers: nodeNames(3).map((node) => memberOf(node)) });
     const blocker = forkAt(31, logging, (etcd) => etcd);
     expect(blocker?.reason).to.equal("etcd-forked");
-    expect(blocker?.snippet?.choices?.[0]?.title).to.include("running on cp-2");
+    expect(blocker?.nextStep.toString()).to.match(/^to keep the [a-z ]*running on cp-2/);
   });
 
   it("is named, and is the first choice if it has the newest data [guard: trust-member-that-dropped-its-peers]", () => {
     const blocker = forkAt(31);
     expect(blocker?.message).to.include("cp-2 was started with --force-new-cluster");
     expect(blocker?.nextStep.toString()).not.to.include("stop etcd on cp-2");
-    expect(blocker?.snippet?.choices?.[0]?.title).to.include("running on cp-2");
+    expect(blocker?.nextStep.toString()).to.match(/^to keep the [a-z ]*running on cp-2/);
   });
 });
 

@@ -1,6 +1,7 @@
 // Recovery from a lost quorum always converges. Simulates outages with an operator who follows each blocker's next action.
 
 import { expect } from "chai";
+import { worded } from "../../../src/core/advice";
 import type { EtcdPlan } from "../../../src/etcd/etcd-plan";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
 import { memberData, worldNode } from "../../../src/etcd/world/etcd-world";
@@ -13,7 +14,8 @@ const fromSurvivor = (node: string, name = "night-one") => ({ restore: { name, s
 const reasonsOf = ({ blockers }: EtcdPlan) => blockers.map(({ reason }) => reason);
 /** Returns the settings of the first recovery option, and compares the option's title with the golden file. */
 function firstOffer({ blockers: [blocker] }: EtcdPlan): Readonly<Record<string, unknown>> {
-  expectWording(blocker?.snippet?.lines.split("\n")[0]);
+  const { snippet, nextStep } = worded(blocker);
+  expectWording(snippet?.lines.split("\n")[0] ?? nextStep.replace(/-[0-9a-f]{10}`/, "-ID`"));
   const edits = blocker?.nextActions?.find((action) => action.kind === "edit-declaration")?.edits ?? [];
   return Object.fromEntries(edits.map(({ path, value }) => [path[1], value]));
 }

@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { parse } from "yaml";
+import { worded } from "../../../src/core/advice";
 import { etcdRestoreSchema } from "../../../src/etcd/declaration";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
@@ -158,7 +159,7 @@ describe("planEtcd with a lost quorum", () => {
       const { effects, plan } = runCluster(wipe(clusterOf(runner, "3.5.21"), "cp-1", "cp-2"));
       expect(effects).to.deep.equal([]);
       expect(plan.blockers.map((blocker) => blocker.reason)).to.deep.equal(["etcd-quorum-lost"]);
-      const yaml = plan.blockers[0]?.snippet?.lines ?? "";
+      const yaml = worded(plan.blockers[0]).snippet?.lines ?? "";
       expect(plan.blockers[0]?.nextStep.toString()).to.contain(yaml);
       expectWording(plan.blockers[0]?.nextStep);
       const pasted = etcdRestoreSchema.parse((parse(yaml) as { restore: unknown }).restore);
@@ -252,8 +253,8 @@ describe("planEtcd with a lost quorum", () => {
   it("advises bringing back an unreachable node before any restore, because its data may be intact", () => {
     const lost = withFaults(wipe(clusterOf("systemd", "3.5.21"), "cp-1"), { kind: "power-lost", node: "cp-2" });
     const found = planEtcd(inputOf(lost)).blockers.find(({ reason }) => reason === "etcd-quorum-lost");
-    expect(found?.snippet?.instruction).to.contain("`quorate retire cp-2`").and.to.contain("etcd.restore");
-    expectWording(found?.snippet?.instruction);
+    expect(worded(found).snippet?.instruction).to.contain("`quorate retire cp-2`").and.to.contain("etcd.restore");
+    expectWording(worded(found).snippet?.instruction);
     expect(found?.nextActions?.map(({ kind }) => kind)).to.deep.equal([
       "bring-back",
       "retire-node",

@@ -9,6 +9,7 @@ import { findVerifiedNodes } from "../../../control-plane/capture/verified";
 import { withApiChecks } from "../../../control-plane/converge/api-checks";
 import { observeAll } from "../../../control-plane/converge/round";
 import { advice, allWorded, quorate } from "../../../core/advice";
+import { acceptedField, unusedIdNotes } from "../../../core/consent/ids";
 import { countText } from "../../../core/count";
 import { inputError } from "../../../core/errors";
 import { type Finding, fault, note } from "../../../core/finding";
@@ -21,13 +22,16 @@ import { hasHandWrittenProgram } from "../../../project/hand-written";
 import { type FileUpdate, planFileUpdate, writeFileUpdate } from "../../../project/update/file-update";
 import { openNodeFiles } from "../../../project/update/node-files";
 import { runResult } from "../../../reports/run-result";
+import { renderAccepted } from "../../../reports/text/result-text";
 import { exitCodes, sentence } from "../../../reports/text/verdict";
 import { openNodes, withNodes } from "../../../runs/open/nodes";
 import { type DeclaredControlPlane, declaredControlPlanes } from "../../../stack/declared-control-planes";
 import { type CommandContext, commandName, confirm, type LocationOptions, locate, renderResult } from "../../context";
+import type { AcceptOptions } from "../../options/accept";
+import { captureAdoption } from "./adoption";
 import { countFileChanges, keptFileFindings, keptFindings, renderDiff, renderFinding } from "./text";
 
-export interface UpdateOptions extends LocationOptions {
+export interface UpdateOptions extends LocationOptions, AcceptOptions {
   /** If false, only the manifests are updated. */
   readonly files?: boolean;
   readonly previewOnly?: boolean;
@@ -45,6 +49,14 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
       hint: "select another stack with --stack",
     });
   const resources = await Promise.all(declared.map((resource) => compare(context, options, stack, resource)));
+  const accepted = resources.flatMap(({ adoption }) => adoption.accepted);
+  const [unused] = unusedIdNotes(options.accept ?? [], { accepted, blockers: [] }, "this command");
+  // The operator meant another situation, whose manifests must not be replaced by those of this one.
+  // guard: capture-with-outdated-consent
+  if (unused !== undefined)
+    throw inputError(`${unused.cause}; nothing was written`, {
+      hint: advice`run ${quorate("preview")} for the current ID`,
+    });
   const changed = resources.filter(({ count }) => count > 0);
   // The stack config file and manifests declare only one control plane. Other resources come from the program, which the user must edit.
   const writable = changed.find(({ files }) => files !== undefined);
@@ -52,14 +64,16 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
   const files = writable?.files;
   const findings = [
     ...resources.flatMap(({ findings }) => findings),
-    ...byHand.map(({ resource }) => editByHand(resource)),
+    ...byHand.map(({ resource, newIds }) => editByHand(resource, newIds)),
   ];
   const relative = (file: string) => path.relative(location.cwd, file);
   const edits = files === undefined ? [] : listEdits(stack, files, relative);
   const print = (...lines: readonly string[]) => {
     if (options.json !== true) context.stdout.write(lines.map((line) => `${line}\n`).join(""));
   };
-  for (const diff of changed.filter(({ count, files }) => count > (files?.verified.length ?? 0)))
+  for (const diff of changed.filter(
+    ({ count, files, newIds }) => count > newIds.length + (files?.verified.length ?? 0),
+  ))
     print(`Live changes to ${diff.resource} (- declared, + live):`, ...renderDiff(diff), "");
   for (const [title, severity] of [
     ["Not adopted:", "fault"],
@@ -68,6 +82,7 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
     const matching = findings.filter((finding) => finding.severity === severity);
     if (matching.length > 0) print(title, ...matching.flatMap(renderFinding), "");
   }
+  print(...renderAccepted(accepted));
   if (edits.length > 0) print("Files:", ...edits.map(({ action, file }) => `  ${action} ${file}`), "");
 
   const isWritten = files !== undefined && options.previewOnly !== true;
@@ -93,7 +108,11 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
     }));
     const details = { isWritten, changes, kept, files: edits };
     const about = `${stack.name} of ${stack.project.name}`;
-    context.stdout.write(renderResult(runResult({ command: "capture", about, verdict, exitCode, findings, details })));
+    context.stdout.write(
+      renderResult(
+        runResult({ command: "capture", about, verdict, exitCode, findings, details, ...acceptedField(accepted) }),
+      ),
+    );
   }
   return exitCode;
 }
@@ -113,7 +132,12 @@ async function compare(
     const seen = await observeAll(controlPlane, nodes, stored && { withFileSearch: true });
     return withFiles && hasNewEncryption(controlPlane, seen) ? withApiChecks(seen, nodes) : seen;
   });
-  const update = updateDeclaration(controlPlane, observations, history(), stored?.origin);
+  const adoption = captureAdoption(controlPlane, observations, history(), {
+    ids: options.accept ?? [],
+    stack: stack.name,
+  });
+  const newIds = adoption.accepted.map(({ id }) => id).filter((id) => !controlPlane.accept?.includes(id));
+  const update = updateDeclaration(controlPlane, observations, adoption.history, stored?.origin);
   const tree = await stored?.plan(controlPlane, update.nodeFiles.files);
   // A program need not list versions: the state records them at each `up`.
   const inProgram = listAdoptedFiles(controlPlane, update.nodeFiles.files).filter(
@@ -123,11 +147,15 @@ async function compare(
   const keptFiles = withFiles ? update.nodeFiles.kept : [];
   const verified = hasHandWrittenProgram(locate(context, options))
     ? []
-    : findVerifiedNodes(update, observations, history());
+    : findVerifiedNodes(update, observations, adoption.history);
   const count =
-    verified.length + update.adopted.length + countFileChanges(liveFiles) + (update.etcdVersion === undefined ? 0 : 1);
+    newIds.length +
+    verified.length +
+    update.adopted.length +
+    countFileChanges(liveFiles) +
+    (update.etcdVersion === undefined ? 0 : 1);
   const isWritable = count > 0 && resource.startsWith("ControlPlane ") && inProgram.length === 0;
-  const manifests = isWritable ? planFileUpdate(stack, controlPlane, update) : undefined;
+  const manifests = isWritable ? planFileUpdate(stack, controlPlane, update, newIds) : undefined;
   const files = manifests && { ...manifests, tree: tree?.change, verified };
   const adoptedFiles = liveFiles.map((file) => {
     const drifts = [{ ...file, kind: "file-differs", readers: [] } as const];
@@ -141,7 +169,7 @@ async function compare(
   const adopted = masked
     .filter((drift) => drift.kind === "manifest-differs")
     .map(({ node, pod, changes }) => ({ node, pod, changes }));
-  const notes: Finding[] = [...keptFileFindings(keptFiles), ...(tree?.notes ?? [])];
+  const notes: Finding[] = [...adoption.notes, ...keptFileFindings(keptFiles), ...(tree?.notes ?? [])];
   for (const [node, { unverified }] of Object.entries(controlPlane.nodes)) {
     if (verified.includes(node))
       notes.push(note("node-verified", node, "the cluster is healthy, so this node is no longer marked as unverified"));
@@ -174,18 +202,21 @@ async function compare(
     ...knownFields({ etcdVersion: update.etcdVersion }),
     resource,
     count,
+    newIds,
+    adoption,
     files,
     hasUnreachable: observations.some(({ kind }) => kind === "unreachable"),
   };
 }
 
-function editByHand(resource: string): Finding {
+function editByHand(resource: string, ids: readonly string[]): Finding {
+  const consent = ids.length === 0 ? "" : `, add ${ids.join(" and ")} to its input \`accept\``;
   return fault(
     "declared-in-program",
     resource,
     "this resource is declared in your program, not in a stack config file and manifests",
     {
-      nextStep: advice`make the changes above in the program, then run ${quorate("preview")}`,
+      nextStep: advice`make the changes above in the program${consent}, then run ${quorate("preview")}`,
     },
   );
 }

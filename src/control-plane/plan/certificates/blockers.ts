@@ -3,7 +3,7 @@
 import type { FaultyCertificate } from "../../../certificates/plan/renewals";
 import { type CertificateRequest, isSignable, type Unsignable } from "../../../certificates/renewal";
 import { renderRequest } from "../../../certificates/request";
-import { stepWithSnippet } from "../../../core/blocker";
+import { type Advice, advice, commandFor, quorate, scriptBelow } from "../../../core/advice";
 import { unreachable } from "../../../core/errors";
 import { quoteWord } from "../../../core/quote";
 import type { Blocker } from "../../control-plane-plan";
@@ -21,53 +21,46 @@ export function certificateBlockers(node: string, faulty: readonly FaultyCertifi
       reason: "certificates-not-signable",
       where: node,
       message: `node ${node}: cannot renew ${affected.map(({ path }) => path).join(", ")}: ${why}`,
-      ...(needs === "signature" ? signingStep(node, requests) : { nextStep: nextStepOf(node, needs, affected) }),
+      nextStep: needs === "signature" ? signingStep(node, requests) : nextStepOf(node, needs, affected),
     };
   });
 }
 
-export function restorePkiCommand(node: string, paths: readonly string[]): string {
-  return `quorate restore-pki -n ${node} --path ${[...new Set(paths)].map(quoteWord).join(" --path ")}`;
-}
-
-function signingStep(node: string, requests: readonly CertificateRequest[]): Pick<Blocker, "nextStep" | "snippet"> {
-  return stepWithSnippet({
-    instruction: `temporarily restore the CA key on ${node} and run \`quorate up\` again; or create a signing request for each certificate on ${node} and have the CA sign it`,
-    language: "sh",
-    lines: [...new Set(requests.map(renderRequest))].join("\n"),
-  });
+function signingStep(node: string, requests: readonly CertificateRequest[]): Advice {
+  const script = scriptBelow([...new Set(requests.map(renderRequest))].join("\n"));
+  return advice`temporarily restore the CA key on ${node} and run ${quorate("up")} again; or create a signing request for each certificate on ${node} and have the CA sign it${script}`;
 }
 
 function nextStepOf(
   node: string,
   needs: Exclude<Unsignable["needs"], "signature">,
   affected: readonly (Unsignable & Pick<FaultyCertificate, "path" | "request">)[],
-): string {
+): Advice {
   switch (needs) {
     case "openssl":
-      return `install openssl on ${node}, then run \`quorate preview\` again`;
+      return advice`install openssl on ${node}, then run ${quorate("preview")} again`;
     case "copy": {
       const paths = affected.flatMap(({ path, request }) => (path === request.path ? [path, request.keyPath] : [path]));
-      return `put the CA and its key on ${node}; or move what is left of these files aside, and restore them from a backup with \`${restorePkiCommand(node, paths)}\`; then run \`quorate up\` again`;
+      return advice`put the CA and its key on ${node}; or move what is left of these files aside, and restore them from a backup with ${commandFor({ kind: "restore-pki", node, paths: [...new Set(paths)] })}; then run ${quorate("up")} again`;
     }
     case "key":
-      return "restore the key from a backup: see `quorate restore-pki --help`";
+      return advice`restore the key from a backup: see ${quorate("restore-pki", "--help")}`;
     case "authority":
       return adviseCaRenewal(affected[0]?.renewableCa);
     case "clock":
-      return `correct the clock on ${node}, then run \`quorate preview\` again`;
+      return advice`correct the clock on ${node}, then run ${quorate("preview")} again`;
     case "restart":
       return `stop the process on ${node} so that the kubelet restarts it: \`pkill -x 'kube-controller|kube-scheduler'\``;
     case "another-node":
-      return "restore the kubeconfig from a backup (`quorate restore-pki --help`), or generate it with `kubeadm init phase kubeconfig`";
+      return advice`restore the kubeconfig from a backup (${quorate("restore-pki", "--help")}), or generate it with \`kubeadm init phase kubeconfig\``;
     default:
       return unreachable(needs);
   }
 }
 
-function adviseCaRenewal(ca: Unsignable["renewableCa"]): string {
-  const guide = "`quorate explain certificates-not-signable` links to";
-  if (ca === undefined) return `renew the CA with its existing key, on all nodes at once: ${guide} the commands`;
+function adviseCaRenewal(ca: Unsignable["renewableCa"]): Advice {
+  const guide = advice`${quorate("explain", "certificates-not-signable")} links to`;
+  if (ca === undefined) return advice`renew the CA with its existing key, on all nodes at once: ${guide} the commands`;
   const [file, key, staged] = [ca.path, ca.keyPath, `${ca.path}.new`].map(quoteWord);
   const command = [
     // This fails for an intermediate CA, which only its issuer can renew.
@@ -76,7 +69,7 @@ function adviseCaRenewal(ca: Unsignable["renewableCa"]): string {
     `openssl x509 -in ${file} -signkey ${key} -sha256 -days 3650 -out ${staged}`,
     `mv --backup=numbered ${staged} ${file}`,
   ].join(" && ");
-  return `if the node's clock is right, renew the CA with its existing key: run \`${command}\` on one control-plane node, copy that file to the others, and run \`quorate up\`; ${guide} the steps for etcd, workers and users`;
+  return advice`if the node's clock is right, renew the CA with its existing key: run \`${command}\` on one control-plane node, copy that file to the others, and run ${quorate("up")}; ${guide} the steps for etcd, workers and users`;
 }
 
 /** Returns the blocker for a CA that is lost on all nodes. A new CA would not help: no worker or kubeconfig would trust it. */
@@ -85,7 +78,7 @@ export function lostCaBlocker(node: string): Blocker {
     reason: "certificates-lost",
     where: node,
     message: `node ${node} has no CA, and the cluster's CA was not found on any other control-plane node`,
-    nextStep: `bring another control-plane node back, or restore the CA from a backup: \`quorate restore\` for a backup policy, or \`quorate restore-pki -n ${node}=HOST --backup DIR\`; then run \`quorate up\` again`,
+    nextStep: advice`bring another control-plane node back, or restore the CA from a backup: ${quorate("restore")} for a backup policy, or ${quorate("restore-pki", "-n", `${node}=HOST`, "--backup", "DIR")}; then run ${quorate("up")} again`,
   };
 }
 
@@ -97,7 +90,7 @@ export function disputedCaBlockers(node: string, paths: readonly string[]): read
       reason: "certificates-disputed",
       where: node,
       message: `node ${node}: no other control-plane node has the same ${paths.join(", ")}, and no two other nodes agree on a replacement`,
-      nextStep: `if ${node} is the reinstalled node, run \`quorate restore-pki -n ${node}=HOST --backup DIR --replace-authorities\`; then run \`quorate up\` again`,
+      nextStep: advice`if ${node} is the reinstalled node, run ${quorate("restore-pki", "-n", `${node}=HOST`, "--backup", "DIR", "--replace-authorities")}; then run ${quorate("up")} again`,
       nextActions: [
         { kind: "fix-node", node, problem: "certificates" },
         { kind: "restore-pki", node, replaceAuthorities: true },

@@ -12,6 +12,7 @@ import { findMissingCertificates } from "../../../certificates/plan/missing";
 import { type FaultyCertificate, findExpiringCas, findFaultyCertificates } from "../../../certificates/plan/renewals";
 import { isSignable } from "../../../certificates/renewal";
 import { checkValidity, exceedsClockSkew } from "../../../certificates/rules";
+import { advice, quorate } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import type { JsonObject } from "../../../core/json";
 import type { NodeDrift } from "../../../nodes/drift";
@@ -29,7 +30,7 @@ import type { ControlPlaneDeclaration } from "../../declaration";
 import type { Step } from "../../step";
 import { consentsOf } from "../consents";
 import type { History, KeyHistory } from "../history";
-import { type KeyPlan, keyRollbackCommand, planKeyFiles, withRestoredCas } from "../keys/files";
+import { type KeyPlan, keyRollbackRisks, planKeyFiles, withRestoredCas } from "../keys/files";
 import { checkNewMachine, modelInBackup } from "../machines/new-machine";
 import { certificateBlockers, disputedCaBlockers, lostCaBlocker } from "./blockers";
 import { describeForeign, planCaCopy } from "./copy-cas";
@@ -37,7 +38,7 @@ import { issuedFactsOf } from "./declared-credentials";
 import { identityOf, isApiServerStopped, moveOf, peersOf, serviceNamesOf } from "./names";
 import { renewableWithRestart, renewal } from "./renewal-steps";
 import { replacedFault } from "./replaced-ca-findings";
-import { findReplacedCas, replacedCaBlocker } from "./replaced-cas";
+import { findReplacedCas, type ReplacedCa, replacedCaBlocker } from "./replaced-cas";
 
 export interface CertificatePlan {
   readonly drifts: readonly NodeDrift[];
@@ -45,6 +46,8 @@ export interface CertificatePlan {
   readonly writes?: KeyPlan["writes"];
   readonly steps: readonly NodeStep[];
   readonly blockers: readonly Blocker[];
+  /** The node's CAs and service account key, if they were replaced without consent. */
+  readonly replaced?: readonly ReplacedCa[];
   /** True if the node's etcd member has certificates that are currently rejected, and a step of this plan renews them. */
   readonly isMemberRefused: boolean;
 }
@@ -100,9 +103,10 @@ export function planCertificates(
     const hasSigned = seen.certificates.some(({ authority }) => own.some(({ path }) => path === authority));
     const hasBackups = (controlPlane.backupPolicy ?? controlPlane.backups) !== undefined;
     const usesBackup = hasSigned && (hasBackups || peers.length === 0);
-    const command = usesBackup ? undefined : keyRollbackCommand(controlPlane, keys);
+    const rollback = usesBackup ? [] : keyRollbackRisks({ controlPlane, observations, history, consents }, keys);
     const lost = keys.blockers.filter(({ reason }) => reason === "key-file-lost");
     return {
+      replaced: own,
       drifts: own.map(({ path }) => ({
         kind: "certificate",
         node: name,
@@ -111,7 +115,10 @@ export function planCertificates(
         isRefused: true,
       })),
       steps: [],
-      blockers: own.length === 0 ? [] : [replacedCaBlocker(controlPlane, name, own, command), ...lost, ...disputed],
+      blockers:
+        own.length === 0
+          ? []
+          : [replacedCaBlocker(controlPlane, name, own, history.lastAuthorities, rollback), ...lost, ...disputed],
       isMemberRefused: false,
     };
   }
@@ -246,7 +253,7 @@ function clockBlocker(name: string, aheadSeconds: number): Blocker {
     reason: "certificates-clock",
     where: name,
     message: `node ${name}: cannot check certificates: the clock is ${skew} the other nodes`,
-    nextStep: "compare `date -u` on all nodes and fix time synchronization, then run `quorate preview` again",
+    nextStep: advice`compare \`date -u\` on all nodes and fix time synchronization, then run ${quorate("preview")} again`,
   };
 }
 

@@ -9,14 +9,12 @@ import {
 } from "../../../certificates/observation";
 import { issuingCaOf } from "../../../certificates/plan/ca-comparison";
 import { isCaCertificatePath, predatesCa } from "../../../certificates/rules";
-import { stepWithSettings } from "../../../core/blocker";
-import { isEtcdStep } from "../../../etcd/steps";
+import { acceptRisks, advice, commandFor, configKey, quorate } from "../../../core/advice";
+import { nameRisk, type Risk } from "../../../core/consent/risk";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { Blocker, Drift, Plan } from "../../control-plane-plan";
 import { type ControlPlaneDeclaration, observesCertificates } from "../../declaration";
-import type { Step } from "../../step";
-import type { ScopeFacts } from "../holds/facts";
-import { type Hold, noHold } from "../holds/hold";
+import { allKeyStates } from "../keys/states";
 import { knownCas } from "./declared-credentials";
 
 export interface ReplacedCa {
@@ -71,7 +69,12 @@ export function recordCas(
   const all = seen.flatMap(({ authorities }) => authorities).filter(({ path }) => isCaCertificatePath(path));
   // The CAs are usually regenerated together, although only one of them may show it.
   if (all.length === 0 || findReplacedCas(all, controlPlane, observations, previous).length > 0) return previous;
-  const record = { ...previous };
+  // An adopted service account key is recorded until the declaration has it.
+  const isUndeclared = (path: string): boolean =>
+    allKeyStates(controlPlane, observations).some((file) => file.path === path && file.state !== "intact");
+  const record = Object.fromEntries(
+    Object.entries(previous ?? {}).filter(([path]) => isCaCertificatePath(path) || isUndeclared(path)),
+  );
   for (const ca of all) {
     const copies = all.filter(({ path }) => path === ca.path);
     const shared = keyIdsOf(ca).filter((id) => copies.every((copy) => keyIdsOf(copy).includes(id)));
@@ -80,36 +83,74 @@ export function recordCas(
   return record;
 }
 
+/** The ID is the same on all nodes that have the same new keys. */
+export function replacementRisk(replaced: readonly ReplacedCa[], recorded: RecordedCas | undefined): Risk {
+  const paths = replaced.map(({ path }) => path).sort();
+  return {
+    kind: "adopt-keys",
+    where: "",
+    facts: {
+      keyIds: replaced.flatMap(({ keyIds }) => keyIds).sort(),
+      recorded: paths.flatMap((path) => recorded?.[path] ?? []),
+    },
+    summary: `adopt the new ${paths.join(", ")}, which locks out the clients that depend on the old keys`,
+  };
+}
+
+/** Adds the adopted keys to the record. The CAs that other nodes still have stay valid until `recordCas` finds that all nodes agree. */
+export function withAdoptedKeys(
+  adopted: readonly ReplacedCa[],
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  recorded: RecordedCas | undefined,
+): RecordedCas {
+  const trusted = certificatesOf(controlPlane, observations)
+    .flatMap(({ authorities }) => authorities)
+    .filter((ca) => findReplacedCas([ca], controlPlane, observations, recorded).length === 0)
+    .map((ca) => ({ path: ca.path, keyIds: keyIdsOf(ca) }));
+  const record = { ...recorded };
+  for (const { path } of adopted) {
+    const valid = [...adopted, ...trusted].filter((key) => key.path === path);
+    record[path] = [...new Set(valid.flatMap(({ keyIds }) => keyIds))];
+  }
+  return record;
+}
+
 export function replacedCaBlocker(
   { backups, backupPolicy, certificates, nodes }: ControlPlaneDeclaration,
   node: string,
   replaced: readonly ReplacedCa[],
-  rollbackCommand?: string,
+  recorded: RecordedCas | undefined,
+  rollbackRisks: readonly Risk[],
 ): Blocker {
   const ids = [...new Set([...(certificates?.acceptAuthorities ?? []), ...replaced.flatMap(({ keyIds }) => keyIds)])];
   const isEncrypted = (backupPolicy?.recipients?.length ?? 0) > 0;
+  const restorePki = { kind: "restore-pki", node, replaceAuthorities: true } as const;
   const fromBackup =
     (backupPolicy ?? backups) !== undefined
-      ? `run \`quorate restore-pki --replace-authorities -n ${node}\`${isEncrypted ? " (the backups' key must be in QUORATE_AGE_IDENTITY_FILE, or given with --identity)" : ""}`
-      : `run \`quorate restore-pki --replace-authorities -n ${node}=HOST --backup DIR\``;
-  const how = rollbackCommand === undefined ? fromBackup : `run \`${rollbackCommand}\``;
+      ? advice`run ${commandFor(restorePki)}${isEncrypted ? " (the backups' key must be in QUORATE_AGE_IDENTITY_FILE, or given with --identity)" : ""}`
+      : advice`run ${quorate("restore-pki", "--replace-authorities", "-n", `${node}=HOST`, "--backup", "DIR")}`;
+  const rollback = rollbackRisks.map(nameRisk);
+  const rollbackIds = rollback.map(({ id }) => id);
+  const adoption = nameRisk(replacementRisk(replaced, recorded));
   const what = replaced.some(({ path }) => isCaCertificatePath(path)) ? "CA" : "service account key";
   const isReissued = certificates !== undefined || nodes[node]?.files !== undefined;
   const fromPeers =
     !isReissued && Object.keys(nodes).length > 2
-      ? "if two other nodes still have it, set `quorate:certificates: {}`, or else "
+      ? advice`if two other nodes still have it, set ${configKey("certificates", "{}")}, or else `
       : "";
+  const renewal = isReissued ? "" : advice`set ${configKey("certificates", "{}")} and `;
+  const how =
+    rollback.length > 0 ? acceptRisks(rollbackIds) : advice`${fromBackup}; then ${renewal}run ${quorate("up")}`;
   return {
     reason: "certificates-ca-replaced",
     where: node,
     message: `node ${node}: the cluster's ${what} was replaced: ${replaced.map(({ path, evidence }) => `${path} ${evidence}`).join("; ")}`,
-    ...stepWithSettings(
-      `put the old ${what} back, which keeps etcd's data: ${fromPeers}${how}; then ${isReissued ? "" : "set `quorate:certificates: {}` and "}run \`quorate up\`; only if the ${what} was replaced on purpose, add this to quorate:certificates`,
-      [{ settings: { acceptAuthorities: ids } }],
-    ),
+    nextStep: advice`put the old ${what} back, which keeps etcd's data: ${fromPeers}${how}; only if the ${what} was replaced on purpose, ${renewal}${acceptRisks([adoption.id])}`,
+    risks: rollback.length > 0 ? rollback : [adoption],
     nextActions: [
       { kind: "fix-node", node, problem: "certificates" },
-      ...(rollbackCommand === undefined ? [{ kind: "restore-pki", node, replaceAuthorities: true } as const] : []),
+      rollback.length === 0 ? restorePki : { kind: "accept", ids: rollbackIds },
       { kind: "edit-declaration", edits: [{ path: ["certificates", "acceptAuthorities"], value: ids }] },
     ],
   };
@@ -121,33 +162,6 @@ export function isAboutReplacedCa({ kind, node }: Drift, { blockers }: Plan): bo
     kind === "certificate" &&
     blockers.some(({ reason, where }) => reason === "certificates-ca-replaced" && where === node)
   );
-}
-
-/**
- * Holds the etcd steps and every step on a node with a replaced CA. A process that restarts would load that CA and reject its clients.
- * A node whose CAs could not be checked is not changed either. It already has a blocker for the section that was not read.
- */
-// guard: hold-for-replaced-ca
-export function holdForReplacedCa({ steps, blockers }: Plan, { observations }: ScopeFacts): Hold {
-  const nodes = blockers.filter(({ reason }) => reason === "certificates-ca-replaced").map(({ where }) => where);
-  const unchecked = steps.filter(({ kind, node }) => !snapshotKinds.includes(kind) && isUnchecked(observations, node));
-  if (nodes.length + unchecked.length === 0) return noHold;
-  // The etcd steps depend on each other, so they are held together.
-  const holdsEtcd = nodes.length > 0 || unchecked.some(isEtcdStep);
-  return {
-    steps: steps.filter(
-      (step) => (holdsEtcd && isEtcdStep(step)) || nodes.includes(step.node) || unchecked.includes(step),
-    ),
-  };
-}
-
-/** These steps start no process, and may save the last copy of the data. */
-const snapshotKinds: readonly Step["kind"][] = ["etcdSaveSnapshot", "etcdCollectSnapshot"];
-
-/** Checks whether certificates are observed, but a section that `planCertificates` needs could not be read. */
-function isUnchecked(observations: readonly NodeObservation[], name: string): boolean {
-  const node = observedNode(observations, name);
-  return node?.certificates !== undefined && (node.certificates.kind === "unknown" || node.host.kind === "unknown");
 }
 
 /** Checks whether `other` is an older CA for the same path. A copy without its key, such as a worker's, does not count. */

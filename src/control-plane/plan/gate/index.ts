@@ -6,10 +6,12 @@ import type { Plan } from "../../control-plane-plan";
 import { disturbancesOf, isWait, type Step, stepKind } from "../../step";
 import { awaitsPause } from "../boot/order";
 import type { PassFacts } from "../holds/facts";
-import { noHold, type PlanHold } from "../holds/hold";
+import type { PlanHold } from "../holds/hold";
 import { restoreHazards } from "../restore/hazards";
 import { dataSwitchHazards } from "./data-switch";
+import { formerHostHazards } from "./former-hosts";
 import type { HazardSource } from "./hazards";
+import { identityHazards, idleSteps } from "./identity";
 import { keyHazards } from "./keys";
 import { awaits } from "./node";
 import { standingOf } from "./standing";
@@ -18,6 +20,8 @@ import { unverifiedHazards } from "./unverified";
 
 /** The harms that are known beyond the gate's own two questions: has the step a reason, and does it stop the last copy? */
 const hazardSources: readonly HazardSource[] = [
+  identityHazards,
+  formerHostHazards,
   dataSwitchHazards,
   keyHazards,
   restoreHazards,
@@ -27,7 +31,8 @@ const hazardSources: readonly HazardSource[] = [
 
 // guard: gate
 export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
-  if (plan.steps.every(isWait)) return noHold;
+  const idle = idleSteps(plan, facts);
+  if (plan.steps.every(isWait)) return { steps: idle };
   const finders = hazardSources.map((source) => source(plan, facts));
   const postponed = new Set<Step>();
   const verdict = gate(
@@ -47,7 +52,9 @@ export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
     },
     facts.consents,
   );
-  const held = plan.steps.filter((step) => verdict.steps.some((refused) => dependsOn(step, refused, plan)));
+  const held = plan.steps.filter(
+    (step) => idle.includes(step) || verdict.steps.some((refused) => dependsOn(step, refused, plan)),
+  );
   const isIdlePause = (step: Step): boolean => {
     if (step !== plan.etcd?.boot.pauses[step.node] || plan.etcd.chain.includes(step)) return false;
     const starts = plan.steps.filter((other) => other.node === step.node && awaitsPause(other, plan.etcd?.boot));

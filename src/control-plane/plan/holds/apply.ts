@@ -7,7 +7,6 @@ import { invariantError } from "../../../core/errors";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
 import { holdUnpausedStarts } from "../boot/order";
-import { holdForReplacedCa } from "../certificates/replaced-cas";
 import { holdLaterStages } from "../changes/rollout";
 import { holdRisks } from "../gate";
 import { holdNodeRisks } from "../gate/node";
@@ -59,7 +58,7 @@ export const applyChangeRules = planStage([holdRefusedPods, holdLaterStages]);
 export const applyRestoreRules = planStage<RestoreFacts>([holdDataChanges]);
 
 /** 7. Steps that this resource or this run is not allowed to run. */
-export const applyScopeRules = planStage<ScopeFacts>([holdForReplacedCa, holdUndeclared, holdIgnored, holdOtherNodes]);
+export const applyScopeRules = planStage<ScopeFacts>([holdUndeclared, holdIgnored, holdOtherNodes]);
 
 const applyRiskRules = planStage([holdRisks]);
 

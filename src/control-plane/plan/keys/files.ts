@@ -3,10 +3,9 @@
 import { idsOf } from "../../../certificates/key-material";
 import { type CertificatesObservation, type ObservedCa, sharesFingerprint } from "../../../certificates/observation";
 import { acceptRisks, advice, commandFor } from "../../../core/advice";
-import { nameRisk } from "../../../core/consent/risk";
+import { nameRisk, type Risk } from "../../../core/consent/risk";
 import type { NextAction } from "../../../core/next-action";
 import type { NodeDrift } from "../../../nodes/drift";
-import { allowsFileRollback, rollbackCommand } from "../../../nodes/live-change";
 import { observedNode } from "../../../nodes/observation";
 import type { Blocker } from "../../control-plane-plan";
 import { flaggedPath } from "../certificates/declared-credentials";
@@ -14,7 +13,6 @@ import { acceptedKeyIds, type ReplacedCa } from "../certificates/replaced-cas";
 import type { FileWrite } from "../files/changes";
 import { findKeySource, type KeyFacts } from "./sources";
 import {
-  consentOf,
   isVerified,
   type KeyState,
   keyStatesOf,
@@ -130,15 +128,11 @@ function unknownBlockers({ node, path }: KeyState, { observations }: KeyFacts): 
   ];
 }
 
-/** Returns the command that lets `up` put back a node's changed CAs and service account keys, or undefined if there are none. */
-export function keyRollbackCommand({ allowRollback = [] }: KeyFacts["controlPlane"], { states }: KeyPlan) {
-  const consents = states
-    .flatMap((file) => (file.state === "changed" ? [{ file, from: consentOf(file.live) }] : []))
-    .filter(({ file }) => (file.entry.contains ?? "encryption") !== "encryption")
-    .filter(({ file, from }) => !allowsFileRollback(allowRollback, file.path, from))
-    .map(({ file, from }) => ({ file: file.path, from }));
-  const last = consents.pop();
-  return last && rollbackCommand([...allowRollback, ...consents], last);
+/** Returns the risks that `up` still needs accepted to put back a node's changed CAs and service account keys. */
+export function keyRollbackRisks(facts: KeyFacts, { states }: KeyPlan): readonly Risk[] {
+  return states
+    .filter((file) => (file.entry.contains ?? "encryption") !== "encryption" && !mayOverwrite(file, facts))
+    .flatMap((file) => (file.state === "changed" ? overwriteRisk(file, facts) : []));
 }
 
 /** Returns the node's certificates with the CAs as they will be after the writes. The next plan reads the details of a restored CA. */

@@ -9,9 +9,10 @@
 //
 // Files are repaired even without quorum. Waiting for an API server requires quorum.
 
+import { majorityOf } from "../../../core/majority";
 import type { AssessedMember, EtcdHistory, EtcdNodeView } from "../../../etcd/assessment";
 import type { EtcdDeclaration } from "../../../etcd/declaration";
-import type { EtcdPlan } from "../../../etcd/etcd-plan";
+import { type EtcdBlocker, type EtcdPlan, isAboutIdentity } from "../../../etcd/etcd-plan";
 import { withDeclaredIdentity } from "../../../etcd/plan/assess/emptied";
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { planEtcd } from "../../../etcd/plan/plan";
@@ -86,12 +87,30 @@ export function afterRenewal(guard: EtcdGuard, { nodes, joining }: UnreadyNodes,
   const { plan } = guard;
   const waiting = joining?.map(({ node }) => node) ?? nodes;
   const notes = plan.notes.filter(({ where }) => !waiting.includes(where));
-  const blockers = plan.blockers.filter(({ reason, where }) =>
-    joining === undefined ? reason === "etcd-node-unreachable" : !waiting.includes(where),
-  );
+  const mayBeCured = ({ reason, where }: EtcdBlocker): boolean =>
+    joining === undefined ? reason !== "etcd-node-unreachable" : waiting.includes(where);
+  const blockers = plan.blockers.filter((blocker) => isLasting(blocker, plan) || !mayBeCured(blocker));
   const mustHoldWriters = joining !== undefined && plan.mustHoldWriters;
   return { ...guard, renewed: nodes, plan: { ...plan, steps, blockers, notes, mustHoldWriters } };
 }
+
+/** Checks whether the blocker is about the cluster's identity or data, which no certificate or file can change. */
+function isLasting(blocker: EtcdBlocker, { assessment: { members }, foreign }: EtcdPlan): boolean {
+  // guard: drop-identity-refusal
+  if (isAboutIdentity(blocker) || blocker === foreign?.refusal) return true;
+  // A member that fails to start may vote again with its repaired files.
+  if (blocker.reason === "etcd-quorum-lost")
+    return members.filter(({ state }) => !statesWithoutData.includes(state)).length < majorityOf(members.length);
+  return ["etcd-corrupt-no-majority", "etcd-majority-suspect", "etcd-member-undeclared"].includes(blocker.reason);
+}
+
+const statesWithoutData: readonly AssessedMember["state"][] = [
+  "empty",
+  "damaged",
+  "quarantined",
+  "stale",
+  "unreachable",
+];
 
 /** Builds the input of the etcd planner, or returns undefined if etcd is not declared. */
 export function etcdInputOf(
@@ -153,7 +172,7 @@ export function etcdInputOf(
 
 /** Merges the etcd sub-plan into the plan: files and services first, then the etcd chain, then the waits for pods and processes. */
 export function joinEtcd(plan: Plan, guard: EtcdGuard, chain: EtcdPlan["steps"]): Plan {
-  const { assessment, blockers, drifts, notes } = guard.plan;
+  const { assessment, blockers, drifts, notes, foreign } = guard.plan;
   // A server that systemd or monit runs may be an API server, so such servers are started after the etcd chain.
   const isLate = (step: Step) =>
     step.kind === "enableService" ||
@@ -179,7 +198,7 @@ export function joinEtcd(plan: Plan, guard: EtcdGuard, chain: EtcdPlan["steps"])
     ],
     problems: plan.problems,
     notes: [...plan.notes, ...notes],
-    etcd: { assessment, chain, boot },
+    etcd: { assessment, chain, boot, ...(foreign && { foreign }) },
   };
 }
 

@@ -4,6 +4,7 @@ import { defaultRenewBeforeDays } from "../../../certificates/declaration";
 import type { CertificateFault } from "../../../certificates/fault";
 import { describeMemberFault } from "../../../certificates/fault-text";
 import { altNameOf, checkExpiry, checkNames, checkValidity, type Validity } from "../../../certificates/rules";
+import { type Advice, advice, quorate } from "../../../core/advice";
 import { hostOfUrl } from "../../../core/url";
 import type { EtcdCertificate, EtcdObservation } from "../../observation";
 import { etcdOf, type Planning, runnerOf, settingsOf } from "../../planning";
@@ -21,14 +22,14 @@ export function certificateFaults(
 }
 
 /** Returns the next step if a certificate lacks a name of the member. A renewal would keep the same names. */
-export function missingNameAdvice(planning: Planning, node: string): string | undefined {
+export function missingNameAdvice(planning: Planning, node: string): Advice | undefined {
   const needed = (etcdOf(planning, node)?.certificates ?? []).flatMap((file) =>
     faultsOf(file, 0, settingsOf(planning, node))
       .filter((fault) => fault.kind === "name-missing")
       .map(({ hosts }) => `${file.path} for ${hosts.join(", ")}`),
   );
   if (needed.length === 0) return undefined;
-  return `issue ${needed.join(" and ")} with the cluster's CA (${runnerOf(planning).issuing}), or correct the member's declared URLs; then run \`quorate preview\``;
+  return advice`issue ${needed.join(" and ")} with the cluster's CA (${runnerOf(planning).issuing}), or correct the member's declared URLs; then run ${quorate("preview")}`;
 }
 
 /** Returns a message for each certificate that is expired or not yet valid. Open connections keep working; new ones are rejected. */

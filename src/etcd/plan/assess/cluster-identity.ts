@@ -16,7 +16,7 @@ export interface ClusterIdentity {
   /** Undefined if no cluster id has been recorded yet. */
   readonly id: MemberId | undefined;
   readonly origin: "restored" | "accepted" | "recorded";
-  /** True if `etcd.acceptCluster` names this cluster, so members of any other cluster may be stopped and replaced. */
+  /** True if the operator has chosen this cluster, so members of any other cluster may be stopped and replaced. */
   readonly isAccepted: boolean;
 }
 
@@ -27,6 +27,7 @@ export function identifyCluster(
   history: EtcdHistory,
 ): ClusterIdentity {
   const { lastClusterId } = history;
+  if (history.isAdopted === true) return { id: lastClusterId, origin: "accepted", isAccepted: true };
   const held = views.flatMap((view) => clusterHeldBy(view.etcd) ?? []);
   const accepted = acceptedByName(etcd, history, views) ?? acceptedCluster(etcd, history, held);
   const restored = restoredClusterIds(etcd).find((id) => held.includes(id));
@@ -69,10 +70,11 @@ export function isForeign({ id }: ClusterIdentity, clusterId: MemberId | undefin
 }
 
 /**
- * Checks whether `etcd.acceptCluster` allows any number of nodes to rejoin. This permission expires once an `up` has used the setting
+ * Checks whether an adoption allows any number of nodes to rejoin. This permission expires once an `up` has used the setting
  * and no node has another cluster's data any more.
  */
 export function isRejoinAccepted({ etcd, views, history }: EtcdPlanInput): boolean {
+  if (history.isAdopted === true) return true;
   if (etcd.acceptCluster === undefined) return false;
   const seen = observedViews(views);
   const identity = identifyCluster(etcd, seen, history);

@@ -53,12 +53,19 @@ export function identityToDeclare(views: readonly ObservedView[], quorum: EtcdQu
 
 type Origin = Pick<EtcdHistory, "lastCreatedBySeconds" | "lastMarks">;
 
-/** Returns what to record about a cluster without kube-system. The recorded marks are kept if none could be read. */
+/** Returns what to record about the creation of a cluster. The recorded marks are kept if none could be read. */
 export function originToRecord(
   views: readonly ObservedView[],
   quorum: EtcdQuorum,
-  known: Origin & Pick<EtcdHistory, "lastClusterId">,
+  known: Origin & Pick<EtcdHistory, "lastClusterId" | "lastKubeSystem">,
 ): Origin {
+  const uid = quorum.kubeSystem === undefined ? known.lastKubeSystem : quorum.kubeSystem.uid;
+  if (uid !== undefined) {
+    // The UID cannot be read while etcd is down. The time in the log can.
+    const recorded = uid === known.lastKubeSystem ? known.lastCreatedBySeconds : undefined;
+    const nowSeconds = Math.floor(Math.max(0, ...views.map(({ timeSeconds }) => timeSeconds)));
+    return { lastCreatedBySeconds: quorum.createdAtSeconds ?? recorded ?? nowSeconds };
+  }
   const lastCreatedBySeconds = createdBy(views, quorum, known);
   if (lastCreatedBySeconds === undefined) return {};
   const lastMarks = quorum.marks ?? (known.lastClusterId === quorum.clusterId ? known.lastMarks : undefined);
@@ -74,7 +81,6 @@ function createdBy(
   { clusterId, kubeSystem, createdAtSeconds, oldestDataSeconds = 0, nodes }: EtcdQuorum,
   known: Pick<EtcdHistory, "lastClusterId" | "lastCreatedBySeconds">,
 ): number | undefined {
-  if (kubeSystem?.uid !== undefined) return undefined;
   const recorded = known.lastClusterId === clusterId ? known.lastCreatedBySeconds : undefined;
   if (recorded === undefined && kubeSystem === undefined) return undefined;
   const clocks = views.filter(({ node }) => nodes.includes(node)).map(({ timeSeconds }) => Math.floor(timeSeconds));

@@ -1,5 +1,6 @@
 // Decides when the members' data hashes are needed. Hashing reads a member's whole store, so an observation may leave the hash out.
 
+import { advice, quorate } from "../../../core/advice";
 import { observedViews } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { answered, type EtcdObservation } from "../../observation";
@@ -25,5 +26,5 @@ export function missingHashes({ input }: Planning): EtcdBlocker | undefined {
   const skipped = views.find(({ etcd }) => isHashSkipped(etcd));
   if (skipped === undefined || !views.some(({ etcd }) => dependsOnHashes(etcd))) return undefined;
   const what = `cannot plan the repair: it depends on the members' data hashes, and the hash of ${skipped.node} was not requested`;
-  return blocker("etcd-unknown", skipped.node, what, "run `quorate preview`, which reads the hashes");
+  return blocker("etcd-unknown", skipped.node, what, advice`run ${quorate("preview")}, which reads the hashes`);
 }

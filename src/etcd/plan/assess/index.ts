@@ -104,7 +104,7 @@ function applyConsent(etcd: EtcdDeclaration, member: AssessedMember, views: read
   const id = observedViews(views).find(({ node }) => node === member.node)?.etcd.data.identity?.memberId;
   if (member.state !== "start-failed" || !isListedForReplacement(etcd, id)) return member;
   const { startFailure: _overruled, ...rest } = member;
-  return { ...rest, state: "crash-looping", evidence: ["it is listed in etcd.replaceMemberIds", ...member.evidence] };
+  return { ...rest, state: "crash-looping", evidence: ["its replacement is accepted", ...member.evidence] };
 }
 
 /**

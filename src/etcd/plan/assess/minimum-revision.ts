@@ -9,7 +9,7 @@ import type { EtcdDeclaration } from "../../declaration";
  */
 export function minimumRevisionOf(etcd: EtcdDeclaration, history: EtcdHistory): number | undefined {
   const isUsedUp = etcd.acceptRevision !== undefined && history.acceptedRevision === etcd.acceptRevision;
-  if (isUsedUp && history.lastRevision !== undefined) return history.lastRevision;
+  if ((isUsedUp || history.isAdopted === true) && history.lastRevision !== undefined) return history.lastRevision;
   const known = [history.lastRevision, ...confirmedBackups(history).map((backup) => backup.revision)];
   const revisions = known.flatMap((revision) => revision ?? []);
   if (revisions.length === 0) return etcd.acceptRevision ?? declaredRevision(etcd);

@@ -1,5 +1,6 @@
 // Finds a member that would not come back from its next restart, or would drop its peers.
 
+import { advice, quorate } from "../../../core/advice";
 import { quoteWord } from "../../../core/quote";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { variableOf } from "../../launch";
@@ -23,7 +24,12 @@ export function unsafeStartBlocker(
   { definition, service }: EtcdObservation,
 ): EtcdBlocker | undefined {
   const refuse = (why: string, fix: string): EtcdBlocker =>
-    blocker("etcd-node-unready", node, `etcd on ${node} must not restart: ${why}`, `${fix}, then run \`quorate up\``);
+    blocker(
+      "etcd-node-unready",
+      node,
+      `etcd on ${node} must not restart: ${why}`,
+      advice`${fix}, then run ${quorate("up")}`,
+    );
   const setting = (flag: string): string => describeSetting(runner, definition.configurationFile, flag);
   if (definition.isForcingNewCluster)
     return refuse(

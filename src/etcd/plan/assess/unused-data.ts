@@ -1,8 +1,9 @@
 // Finds etcd data on the nodes that no process uses: a directory next to the live one, or the declared directory while etcd runs elsewhere.
 
 import { toMinute } from "../../../certificates/fault-text";
+import { advice, commandFor } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
-import { type RestoreAction, restoreCommand } from "../../../core/next-action";
+import type { RestoreAction } from "../../../core/next-action";
 import { type EtcdQuorum, type ObservedView, observedViews } from "../../assessment";
 import { startedEmptyKind } from "../../etcd-plan";
 import { clusterHeldBy, type EtcdObservation } from "../../observation";
@@ -95,7 +96,7 @@ export function startedEmptyNotes({
   const [quorum] = servingClusters(etcd, views);
   const earlier = quorum && findEarlierData(views, quorum, history.lastClusterId);
   if (earlier === undefined) return [];
-  const command = restoreCommand({ ...restoreOf(earlier.data), rollBack: true });
-  const nextStep = `if that was not intended, run ${command} in this cluster's project`;
+  const command = commandFor({ ...restoreOf(earlier.data), rollBack: true });
+  const nextStep = advice`if that was not intended, run ${command} in this cluster's project`;
   return [note(startedEmptyKind, earlier.data.node, describeEarlier(earlier), { nextStep })];
 }

@@ -1,6 +1,7 @@
 // Blockers for members that are left unchanged: one for each state that quorate cannot assess or repair.
 
-import { type Advice, advice, commandFor, quorate } from "../../../core/advice";
+import { type Advice, acceptRisks, advice, commandFor, quorate } from "../../../core/advice";
+import { monthOf, type NamedRisk, nameRisk, type Risk } from "../../../core/consent/risk";
 import { type NextAction, restoreNewestBackup } from "../../../core/next-action";
 import { timeoutAdvice } from "../../../core/probe-timeout";
 import { type AssessedMember, type EtcdMemberState, observedViews } from "../../assessment";
@@ -143,19 +144,32 @@ export function timeoutBlocker(planning: Planning, { node, timeouts = [] }: Asse
   };
 }
 
-/** Returns the declaration edit that marks a member's data as damaged, both as text and as a machine-readable action. */
-export function replacementConsent({ input }: Planning, memberId: string): { text: string; action: NextAction } {
-  const value = [...(input.etcd.replaceMemberIds ?? []), memberId];
+/** Returns the risk of treating a member's data as damaged. */
+export function replacementRisk({ input }: Planning, node: string, memberId: string): Risk {
+  const month = monthOf(observedViews(input.views).find((view) => view.node === node)?.timeSeconds ?? 0);
+  const summary = `archive the data of etcd member ${memberId} as damaged, and replace the member`;
+  return { kind: "replace-member", where: node, facts: { memberId, month }, summary };
+}
+
+/** Returns how to accept that risk: as advice, and as an edit of the declaration. */
+export function replacementConsent(
+  planning: Planning,
+  node: string,
+  memberId: string,
+): { text: Advice; action: NextAction; risks: readonly NamedRisk[] } {
+  const value = [...(planning.input.etcd.replaceMemberIds ?? []), memberId];
+  const risk = nameRisk(replacementRisk(planning, node, memberId));
   return {
-    text: `declare etcd.replaceMemberIds: ${JSON.stringify(value)}`,
+    text: acceptRisks([risk.id]),
     action: { kind: "edit-declaration", edits: [{ path: ["etcd", "replaceMemberIds"], value }] },
+    risks: [risk],
   };
 }
 
 function startFailedBlocker(planning: Planning, { node, startFailure }: AssessedMember): EtcdBlocker {
   const isKnown = startFailure?.kind === "environment";
   const problem = startFailure?.message || "its log gives no reason";
-  const consent = replacementConsent(planning, etcdOf(planning, node)?.data.identity?.memberId ?? "");
+  const consent = replacementConsent(planning, node, etcdOf(planning, node)?.data.identity?.memberId ?? "");
   const what = isKnown ? "for a reason unrelated to its data" : "with no sign that its data is the cause";
   const fix = isKnown ? `fix this error on ${node}` : `find the cause in etcd's log on ${node} and fix it`;
   return {
@@ -164,6 +178,7 @@ function startFailedBlocker(planning: Planning, { node, startFailure }: Assessed
     message: `etcd on ${node} exits ${what}, so the member is not replaced: ${problem}`,
     nextStep: advice`${fix}, then run ${quorate("up")}; only if the data is damaged, ${consent.text}`,
     nextActions: [{ kind: "fix-node", node, problem: "settings" }, consent.action],
+    risks: consent.risks,
   };
 }
 

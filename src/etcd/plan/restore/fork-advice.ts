@@ -1,5 +1,6 @@
 // Advice for two forks in which the newest data is on a member that is neither a serving cluster nor a source for a restore.
 
+import { type Advice, advice, quorate } from "../../../core/advice";
 import { majorityOf } from "../../../core/majority";
 import { observedViews } from "../../assessment";
 import { isSameId } from "../../member-id";
@@ -14,7 +15,7 @@ export interface ForkCause {
   /** What to add to the blocker's message. */
   readonly fact: string;
   /** The step that keeps the newest data. It ends with the words that introduce the other choices. */
-  readonly firstStep: string;
+  readonly firstStep: Advice;
 }
 
 /** Finds a member that was started with --force-new-cluster. It tells its former peers that they were removed, and they exit. */
@@ -43,7 +44,7 @@ export function findForcedMember(planning: Planning): ForkCause | undefined {
   );
   return {
     fact,
-    firstStep: `to let ${names} regain their quorum, stop etcd on ${node} and delete ${setting} on that node; move ${directory}/member aside there, because that data still rejects them; once they serve again, run \`quorate up\`; otherwise `,
+    firstStep: advice`to let ${names} regain their quorum, stop etcd on ${node} and delete ${setting} on that node; move ${directory}/member aside there, because that data still rejects them; once they serve again, run ${quorate("up")}; otherwise `,
   };
 }
 
@@ -60,6 +61,6 @@ export function findUncountedCluster({ input: { etcd, views } }: Planning): Fork
   const { node, status, undeclared } = found[0];
   return {
     fact: `${node} serves revision ${status.revision} of cluster ${status.clusterId} with the undeclared ${undeclared.map(describeVoter).join(" and ")}`,
-    firstStep: `to keep the data on ${node} (revision ${status.revision}), declare its undeclared voters with \`quorate add-node NAME=ADDRESS\`, then run \`quorate preview\`; only to discard that data, `,
+    firstStep: advice`to keep the data on ${node} (revision ${status.revision}), declare its undeclared voters with ${quorate("add-node", "NAME=ADDRESS")}, then run ${quorate("preview")}; the other choices discard that data: `,
   };
 }

@@ -1,20 +1,22 @@
 // Advises on a cluster whose members have all lost their data: first the newest intact copy, then the backup, and the empty cluster last.
 
-import { type RestoreAction, restoreCommand, restoreNewestBackup } from "../../../core/next-action";
+import { type Advice, advice, commandFor, joinAdvice } from "../../../core/advice";
+import { type RestoreAction, restoreNewestBackup } from "../../../core/next-action";
 import { type EtcdQuorum, observedViews } from "../../assessment";
 import { hasNeverJoined, type Planning } from "../../planning";
 import { isEmptyStore } from "../adopt";
-import { uniqueNameOf } from "../assess/cluster-identity";
 import { whyEmptied } from "../assess/emptied";
 import { minimumRevisionOf } from "../assess/minimum-revision";
 import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
 import { servingClusters } from "../assess/votes";
+import { type AdoptionAdvice, adviseAdoption } from "./adoption-advice";
 
 /** More directories would only distract during an outage. */
 const directoriesMax = 3;
 
 interface LostDataAdvice {
-  readonly text: string;
+  readonly text: Advice;
+  readonly risks: AdoptionAdvice["risks"] | undefined;
   readonly restores: readonly RestoreAction[];
   /** The running cluster, if it has writes that these restores discard. */
   readonly discarded: EtcdQuorum | undefined;
@@ -53,15 +55,12 @@ export function adviseOnLostData(planning: Planning): LostDataAdvice | undefined
     );
   const isStoredNewer = (stored?.takenAtSeconds ?? 0) > (unused[0]?.writtenAtSeconds ?? 0);
   const ways = isStoredNewer ? [...backups, ...offers] : [...offers, ...backups];
-  const text = ways.map(({ restore, what }) => `run ${restoreCommand(restore)} to restore ${what}`).join("; or ");
-  const keep =
-    serving[0] && `; only to keep the running cluster without that data, ${consentFor(serving[0], emptied.length > 0)}`;
-  return { text: `${text}${keep ?? ""}`, restores: ways.map(({ restore }) => restore), discarded };
-}
-
-function consentFor(quorum: EtcdQuorum, isEmptied: boolean): string {
-  const name = uniqueNameOf(quorum);
-  return isEmptied && name !== undefined
-    ? `run \`quorate config set --path quorate:etcd.acceptCluster ${name}\``
-    : `declare etcd.acceptRevision: ${quorum.revision}`;
+  const text = joinAdvice(
+    ways.map(({ restore, what }) => advice`run ${commandFor(restore)} to restore ${what}`),
+    "; or ",
+  );
+  const adoption = adviseAdoption(planning, serving[0]?.nodes[0]);
+  const keep = adoption && advice`; only to keep the running cluster without that data, ${adoption.text}`;
+  const restores = ways.map(({ restore }) => restore);
+  return { text: advice`${text}${keep ?? ""}`, risks: adoption?.risks, restores, discarded };
 }

@@ -1,14 +1,19 @@
 // Blockers for a cluster that has no quorum and is not being restored. Each blocker says how to recover.
 
-import type { EtcdUnknownReason } from "../../assessment";
+import { advice, commandFor, quorate, withoutActions } from "../../../core/advice";
+import { restoreNewestBackup } from "../../../core/next-action";
+import { type EtcdUnknownReason, type ForeignCluster, observedViews } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { answered, clusterHeldBy } from "../../observation";
 import { etcdOf, type Planning } from "../../planning";
 import { isEmptyStore } from "../adopt";
 import { isForeign } from "../assess/cluster-identity";
+import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
 import { findMembership, isRetiredVoter, undeclaredVoters } from "../assess/voters";
+import { servingClusters } from "../assess/votes";
 import { adviseOnRetired } from "../members/uncounted-retired";
 import { firstNode } from "../plan-part";
+import { adviseAdoption } from "./adoption-advice";
 import { findForcedMember, findUncountedCluster } from "./fork-advice";
 import { adviseOnLostData } from "./lost-data-advice";
 import {
@@ -17,6 +22,7 @@ import {
   advisedBlocker,
   adviseRecovery,
   editEtcd,
+  rollBackActions,
   unreachableMembers,
 } from "./recovery-advice";
 import { identityOf, restoreSources, servingSources } from "./sources";
@@ -31,7 +37,7 @@ export function lostBlocker(planning: Planning): EtcdBlocker {
     "etcd-quorum-lost",
     survivorNode(planning),
     `${planning.assessment.clusterState.summary}; \`up\` does not restore on its own, because that can lose acknowledged writes`,
-    { text: `${first}${text}`, choices, actions },
+    { text: advice`${first}${text}`, choices, actions },
   );
 }
 
@@ -43,19 +49,50 @@ export function countMissingVoters({ input: { etcd, views, history } }: Planning
 
 export function forkBlocker(planning: Planning): EtcdBlocker {
   const { summary } = planning.assessment.clusterState;
-  const { text, choices, actions } = adviseOwnMembers(planning) ?? adviseRecovery(planning);
-  const lastResort =
-    restoreSources(planning).length > 0 || adviseOnLostData(planning) !== undefined
-      ? ""
-      : "; to start over with the empty cluster instead, declare etcd.acceptRevision: 1";
+  const { text, choices, actions, risks } = adviseOwnMembers(planning) ?? adviseRecovery(planning);
+  const hasSource = restoreSources(planning).length > 0 || adviseOnLostData(planning) !== undefined;
+  const [serving] = servingClusters(planning.input.etcd, observedViews(planning.input.views));
+  const startOver = hasSource ? undefined : adviseAdoption(planning, serving?.nodes[0]);
+  const lastResort = startOver && advice`; to start over with the empty cluster instead, ${startOver.text}`;
   const uncounted = findUncountedCluster(planning);
   const cause = uncounted ?? findForcedMember(planning);
-  return advisedBlocker("etcd-forked", survivorNode(planning), cause ? `${summary}; ${cause.fact}` : summary, {
-    text: `${cause?.firstStep ?? ""}${text}${lastResort}`,
-    choices,
-    // Every other action would discard the uncounted cluster.
-    actions: uncounted === undefined ? actions : [{ kind: "investigate" }],
-  });
+  const rest = advice`${text}${lastResort ?? ""}`;
+  const message = cause ? `${summary}; ${cause.fact}` : summary;
+  // Every other action would discard the uncounted cluster, so neither a script nor a prompt may offer one.
+  const way: Advice =
+    uncounted === undefined
+      ? { text: advice`${cause?.firstStep ?? ""}${rest}`, actions, risks: risks ?? startOver?.risks }
+      : { text: advice`${uncounted.firstStep}${withoutActions(rest)}`, actions: [{ kind: "investigate" }] };
+  return advisedBlocker("etcd-forked", survivorNode(planning), message, { ...way, choices });
+}
+
+/** Returns the blocker for another cluster that only the disks show. */
+export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }: ForeignCluster): EtcdBlocker {
+  const unused = unusedDataOf(planning).find(({ isOwn }) => isOwn);
+  const restore = { ...(unused ? restoreOf(unused) : restoreNewestBackup), rollBack: true };
+  const source = unused ? describeUnused(unused) : "the backup policy's newest backup";
+  const away = unreachableMembers(planning);
+  // An unreachable node may have the recorded cluster's data.
+  const back: Advice =
+    away.length > 0
+      ? adviseBringBack(planning, away)
+      : {
+          text: advice`if this cluster lacks your data, run ${commandFor(restore)} to restore ${source}`,
+          actions: [...rollBackActions(planning), { kind: "investigate" }],
+        };
+  const adoption = adviseAdoption(planning, nodes[0]);
+  return advisedBlocker(
+    kind === "behind" ? "etcd-revision-went-back" : "etcd-forked",
+    nodes[0] ?? "",
+    `etcd's data on ${nodes.join(", ")} is not the recorded cluster's: ${evidence}`,
+    adoption === undefined
+      ? back
+      : {
+          ...back,
+          text: advice`${back.text}; only to keep the data that is there, ${adoption.text}`,
+          risks: adoption.risks,
+        },
+  );
 }
 
 /** Returns advice if a different cluster is serving and the declared cluster can still be started without a restore. */
@@ -72,8 +109,13 @@ function adviseOwnMembers(planning: Planning): Advice | undefined {
   if (identity.id === undefined || !isOtherServing || voters.length === 0) return undefined;
   if (startable.length * 2 <= voters.length) return undefined;
   const nodes = startable.map(({ node }) => node).join(", ");
+  const own = adviseAdoption(planning, startable[0]?.node);
+  const other = adviseAdoption(planning, serving[0]?.quorum.nodes[0]);
+  if (own === undefined) return undefined;
+  const instead = other && advice`; to keep the currently serving cluster instead, ${other.text}`;
   return {
-    text: `to start the ${identity.origin} cluster on ${nodes} and have the other nodes rejoin it, declare acceptCluster: "${identity.id}" under quorate:etcd; to keep the currently serving cluster, declare its id instead`,
+    text: advice`to start the ${identity.origin} cluster on ${nodes} and have the other nodes rejoin it, ${own.text}${instead ?? ""}`,
+    risks: own.risks,
     actions: [editEtcd({ acceptCluster: identity.id })],
   };
 }
@@ -92,11 +134,10 @@ export function unknownBlockers(planning: Planning, why: EtcdUnknownReason): rea
   const retiredAdvice = adviseOnRetired(planning);
   if (retiredAdvice !== undefined) return [advisedBlocker("etcd-unknown", node, message, retiredAdvice)];
   if (countMissingVoters(planning) > 0) {
-    const text = "etcd lists undeclared voters: declare their nodes again, and use `quorate retire` to remove a member";
+    const text = advice`etcd lists undeclared voters: declare their nodes again, and use ${quorate("retire")} to remove a member`;
     return [advisedBlocker("etcd-unknown", node, message, { text, actions: [{ kind: "investigate" }] })];
   }
-  const text =
-    "run `quorate doctor` to see why the members cannot be counted, fix the cause, then run `quorate preview`";
+  const text = advice`run ${quorate("doctor")} to see why the members cannot be counted, fix the cause, then run ${quorate("preview")}`;
   return [advisedBlocker("etcd-unknown", node, message, { text, actions: [{ kind: "retry" }] })];
 }
 
@@ -106,14 +147,11 @@ function emptyStoreBlockers(planning: Planning): readonly EtcdBlocker[] {
   const status = answered(etcd?.status);
   if (status === undefined || !isEmptyStore(status.revision, answered(etcd?.keyCount))) return [];
   const message = `etcd on ${node} is serving an empty store, and there is no record of whether it ever contained data`;
-  const unused = "if it was never used, declare etcd.acceptRevision: 1";
-  const { text, choices, actions } = adviseRecovery(planning);
-  const advice = {
-    text: `${unused}; otherwise ${text}`,
-    choices,
-    actions: [...actions, editEtcd({ acceptRevision: 1 })],
-  };
-  return [advisedBlocker("etcd-unknown", node, message, advice)];
+  const adoption = adviseAdoption(planning, node);
+  const recovery = adviseRecovery(planning);
+  const text = adoption ? advice`if it was never used, ${adoption.text}; otherwise ${recovery.text}` : recovery.text;
+  const actions = [...recovery.actions, editEtcd({ acceptRevision: 1 })];
+  return [advisedBlocker("etcd-unknown", node, message, { ...recovery, text, actions, risks: adoption?.risks })];
 }
 
 /** Returns the node to report a blocker on: the node with the best remaining data of the declared cluster, or else the first node. */

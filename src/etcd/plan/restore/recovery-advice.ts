@@ -1,11 +1,19 @@
 // Builds the next steps for recovering from a lost quorum or a fork. The text for the operator and the machine-readable actions are
 // built from the same list of restore sources.
 
-import { stepWithSettings } from "../../../core/blocker";
-import { type NextAction, type RestoreAction, restoreCommand, restoreNewestBackup } from "../../../core/next-action";
+import {
+  type Advice as AdviceText,
+  advice,
+  bareKey,
+  commandFor,
+  declarationFile,
+  joinAdvice,
+  quorate,
+  settingsBelow,
+} from "../../../core/advice";
+import { type NextAction, type RestoreAction, restoreNewestBackup } from "../../../core/next-action";
 import type { SettingsChoice } from "../../../core/settings-text";
 import { observedViews } from "../../assessment";
-import { retireCommand } from "../../change-members";
 import { idsRestoredUnder, offeredRestoreNames, restoreFileName } from "../../cluster-id";
 import type { EtcdRestore } from "../../declaration";
 import type { EtcdBlocker, EtcdBlockerReason } from "../../etcd-plan";
@@ -17,6 +25,7 @@ import { heldClusters, isClusterInUse, isForeign } from "../assess/cluster-ident
 import { minimumRevisionOf } from "../assess/minimum-revision";
 import { restoreOf, unusedDataOf } from "../assess/unused-data";
 import { findMembership, isNewMachine } from "../assess/voters";
+import { type AdoptionAdvice, adviseAdoption } from "./adoption-advice";
 import { adviseOnLostData } from "./lost-data-advice";
 import {
   identityOf,
@@ -29,10 +38,12 @@ import {
 } from "./sources";
 
 export interface Advice {
-  readonly text: string;
+  readonly text: AdviceText;
   /** Settings to paste, printed below the text. */
   readonly choices?: readonly SettingsChoice[] | undefined;
   readonly actions: readonly NextAction[];
+  /** The first adoption that the text offers. */
+  readonly risks?: EtcdBlocker["risks"];
 }
 
 /** Keys under `quorate:etcd` and their new values. Undefined removes a key. */
@@ -45,10 +56,10 @@ interface Settings {
 /** The most recovery options to show. More would only distract during an outage. */
 const offersMax = 3;
 
-export function advisedBlocker(reason: EtcdBlockerReason, where: string, message: string, advice: Advice): EtcdBlocker {
-  const { text, choices, actions } = advice;
-  const step = choices === undefined ? { nextStep: text } : stepWithSettings(text, choices);
-  return { reason, where, message, ...step, nextActions: actions };
+export function advisedBlocker(reason: EtcdBlockerReason, where: string, message: string, given: Advice): EtcdBlocker {
+  const { text, choices, actions, risks } = given;
+  const nextStep = choices === undefined ? text : advice`${text}${settingsBelow(choices)}`;
+  return { reason, where, message, nextStep, nextActions: actions, ...(risks && { risks }) };
 }
 
 export function editEtcd(settings: Settings): NextAction {
@@ -79,7 +90,7 @@ export function adviseBringBack({ settings }: Planning, nodes: readonly string[]
   const retire = nodes.map((node): NextAction => ({ kind: "retire-node", node }));
   const subject = nodes.length === 1 ? "it is" : "they are";
   return {
-    text: `bring ${names} back first; if ${subject} permanently lost, run \`${retireCommand(nodes)}\``,
+    text: advice`bring ${names} back first; if ${subject} permanently lost, run ${quorate("retire", ...nodes)}`,
     actions: [...bringBack, ...retire],
   };
 }
@@ -91,14 +102,22 @@ export function adviseRecovery(planning: Planning): Advice {
   const sources: Advice =
     lost === undefined
       ? adviseSources(planning)
-      : { text: lost.text, actions: [...rollBackActions(planning), { kind: "investigate" }, ...lost.restores] };
+      : {
+          text: lost.text,
+          risks: lost.risks,
+          actions: [...rollBackActions(planning), { kind: "investigate" }, ...lost.restores],
+        };
   if (away.length === 0) return sources;
   const first = adviseBringBack(planning, away);
-  return { ...sources, text: `${first.text}, then ${sources.text}`, actions: [...first.actions, ...sources.actions] };
+  return {
+    ...sources,
+    text: advice`${first.text}, then ${sources.text}`,
+    actions: [...first.actions, ...sources.actions],
+  };
 }
 
 /** Returns the edit that `quorate restore --snapshot --roll-back` makes. An unused directory may be newer, and no edit restores that. */
-function rollBackActions(planning: Planning): readonly NextAction[] {
+export function rollBackActions(planning: Planning): readonly NextAction[] {
   const { views, history } = planning.input;
   const [stored] = history.backups.toSorted((a, b) => b.takenAtSeconds - a.takenAtSeconds);
   const observed = observedViews(views);
@@ -123,7 +142,7 @@ function rollBackActions(planning: Planning): readonly NextAction[] {
 export function adviseSources(
   planning: Planning,
   sources: readonly RestoreSource[] = restoreSources(planning),
-  alternative = "",
+  alternative: AdviceText = "",
 ): Advice {
   const isFirstOfItsKind = (source: RestoreSource): boolean =>
     sources.find(({ kind, clusterId }) => kind === source.kind && clusterId === source.clusterId) === source;
@@ -132,15 +151,13 @@ export function adviseSources(
     .filter((source, index) => index < offersMax || source.kind === "serving")
     .map((source) => (source.kind === "serving" ? offerServing(planning, source) : offerRestore(planning, source)));
   if (offers.length === 0) {
-    const text =
-      "run `quorate restore` to restore the backup policy's newest backup, or `quorate restore --snapshot FILE`";
+    const text = advice`run ${commandFor(restoreNewestBackup)} to restore the backup policy's newest backup, or ${quorate("restore", "--snapshot", "FILE")}`;
     const isDamaged = planning.assessment.members.some(({ state }) => state === "damaged" || state === "crash-looping");
     const salvage = isDamaged
-      ? "; `quorate salvage` builds such a file from a damaged member, with its newest writes"
+      ? advice`; ${quorate("salvage")} builds such a file from a damaged member, with its newest writes`
       : "";
-    return { text: `${text}${salvage}`, actions: [{ kind: "investigate" }, restoreNewestBackup] };
+    return { text: advice`${text}${salvage}`, actions: [{ kind: "investigate" }, restoreNewestBackup] };
   }
-  const what = offers[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
   const identity = identityOf(planning);
   const minimumRevision = minimumRevisionOf(planning.input.etcd, planning.input.history) ?? 0;
   const mayLackData = sources.every(
@@ -148,20 +165,34 @@ export function adviseSources(
       kind === "serving" && (isForeign(identity, clusterId) || revision < minimumRevision),
   );
   // The plan does not open the policy's store.
-  const newer = sources[0]?.kind === "snapshot" ? "`quorate backup list` shows newer data" : undefined;
+  const newer = sources[0]?.kind === "snapshot" ? advice`${quorate("backup", "list")} shows newer data` : undefined;
   const doubt = mayLackData ? "this cluster lacks your data" : newer;
-  const lost = doubt === undefined ? "" : `if ${doubt}, run \`quorate restore\`; otherwise `;
+  const lost = doubt === undefined ? "" : advice`if ${doubt}, run ${commandFor(restoreNewestBackup)}; otherwise `;
   const replay = replayFirst(planning, sources);
   const replayed =
     replay &&
-    `run ${restoreCommand(replay)}, which also recovers the writes that are only in the write-ahead log; if that is refused, `;
+    advice`run ${commandFor(replay)}, which also recovers the writes that are only in the write-ahead log; if that is refused, `;
   const best = offers[0]?.command;
-  const command = best && `run ${restoreCommand(best)}; or `;
+  const command = best && advice`run ${commandFor(best)}; or `;
   const restores = [mayLackData ? restoreNewestBackup : undefined, replay, ...offers.map((offer) => offer.command)];
+  const offered = describeOffers(offers);
   return {
-    text: `${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${command ?? ""}${alternative}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
-    choices: offers.map(({ title, settings }) => ({ title, settings })),
+    ...offered,
+    text: advice`${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${command ?? ""}${alternative}${offered.text}`,
     actions: [...offers.map(({ settings }) => editEtcd(settings)), ...restores.flatMap((restore) => restore ?? [])],
+  };
+}
+
+/** An adoption takes a command. The other offers are settings to paste. */
+function describeOffers(offers: readonly Offer[]): Omit<Advice, "actions"> {
+  const pasted = offers.filter(({ adoption }) => adoption === undefined);
+  const what = pasted[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
+  const paste = advice`declare ${what} by adding these lines under ${bareKey("etcd")} in ${declarationFile}`;
+  const ways = offers.map(({ title, adoption }) => (adoption ? advice`to ${title}, ${adoption.text}` : paste));
+  return {
+    text: joinAdvice([...new Set(ways)], "; or "),
+    choices: pasted.length === 0 ? undefined : pasted.map(({ title, settings }) => ({ title, settings })),
+    risks: offers.find(({ adoption }) => adoption !== undefined)?.adoption?.risks,
   };
 }
 
@@ -170,6 +201,8 @@ interface Offer {
   readonly settings: Settings;
   /** The command that does the same. There is none if the settings include a consent, or if the snapshot is only on a node. */
   readonly command?: RestoreAction | undefined;
+  /** The consent that does the same. */
+  readonly adoption?: AdoptionAdvice | undefined;
 }
 
 function offerServing(planning: Planning, { quorum }: ServingSource): Offer {
@@ -183,9 +216,10 @@ function offerServing(planning: Planning, { quorum }: ServingSource): Offer {
   // An emptied member has the recorded cluster ID too.
   const which = isOwn && !(isBehind && needsRevision) ? `the ${identity.origin} cluster` : "the cluster";
   const when = isForeign(identity, clusterId) ? ", if it was restored manually or by kubespray" : "";
-  const cost = "; the other nodes archive their data and rejoin";
+  const cost = " (the other nodes archive their data and rejoin)";
   return {
     title: `keep ${which} running on ${nodes.join(", ")}, revision ${revision}${hasRival ? cost : when}`,
+    adoption: adviseAdoption(planning, nodes[0]),
     settings: {
       acceptCluster: clusterId,
       ...(needsRevision ? { acceptRevision: revision } : {}),
@@ -254,11 +288,11 @@ function replayFirst(planning: Planning, [best]: readonly RestoreSource[]): Rest
 }
 
 /** A member that lost one of its two disks may have newer writes on the other than any snapshot has. */
-function salvageFirst(planning: Planning, [best]: readonly RestoreSource[]): string {
+function salvageFirst(planning: Planning, [best]: readonly RestoreSource[]): AdviceText {
   const halved = planning.assessment.members.find(
     ({ node, state }) =>
       ["damaged", "crash-looping"].includes(state) && settingsOf(planning, node).walDirectory !== undefined,
   );
   if (best?.kind !== "snapshot" || halved === undefined) return "";
-  return `the files that are left on ${halved.node} may have newer writes, which \`quorate salvage\` recovers; otherwise `;
+  return advice`the files that are left on ${halved.node} may have newer writes, which ${quorate("salvage")} recovers; otherwise `;
 }

@@ -1,0 +1,109 @@
+// The hazard of a declaration that is older than a change of etcd's members, as after a recovery with kubespray. It would write a
+// former member back into manifests, files and certificates that work without it.
+
+import { replaceWord } from "../../../certificates/plan/missing";
+import { checkValidity, hostOfAltName } from "../../../certificates/rules";
+import { advice, commandFor } from "../../../core/advice";
+import type { Disturbance } from "../../../core/disturbance";
+import type { Hazard } from "../../../core/gate";
+import { hostOfUrl } from "../../../core/url";
+import type { EtcdAssessment } from "../../../etcd/assessment";
+import { observedFile } from "../../../nodes/files/readers";
+import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
+import { manifestOf } from "../../../nodes/plan/drift";
+import { isPodStable } from "../../../nodes/plan/pod-stability";
+import { findIdleReader } from "../../capture/node-files";
+import type { Blocker, Plan } from "../../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../../declaration";
+import type { Step } from "../../step";
+import type { PassFacts } from "../holds/facts";
+
+export function formerHostHazards(
+  { etcd }: Plan,
+  { controlPlane, observations }: PassFacts,
+): (disturbance: Disturbance, step: Step) => readonly Hazard<Blocker>[] {
+  const former = findFormerHosts(controlPlane, etcd?.assessment);
+  const members = etcd?.assessment.quorum?.members.map(({ id }) => id) ?? [];
+  return (_disturbance, step) => {
+    const node = observedNode(observations, step.node);
+    if (node === undefined || former.length === 0) return [];
+    const returning = ({ live, written }: Rewrite) =>
+      former.filter((host) => names(written, host) && !names(live, host));
+    const rewrite = rewritesOf(step, node, controlPlane).find((candidate) => returning(candidate).length > 0);
+    // guard: write-former-host
+    if (rewrite !== undefined) return [hazardOf(step.node, rewrite.subject, returning(rewrite), members)];
+    return [];
+  };
+}
+
+function hazardOf(
+  where: string,
+  subject: string,
+  hosts: readonly string[],
+  members: readonly string[],
+): Hazard<Blocker> {
+  const summary = `add ${hosts.join(", ")} to ${subject}`;
+  return {
+    risk: { kind: "former-host", where, facts: { subject, hosts, members }, summary },
+    refusal: {
+      reason: "former-host-declared",
+      where,
+      message: `node ${where}: refusing to ${summary}: it works as it is, and etcd has no member on that host`,
+      nextStep: advice`run ${commandFor({ kind: "update-declaration" })} to declare what the nodes have now`,
+    },
+  };
+}
+
+/** Returns the names and addresses of the nodes that etcd does not list, and that are retired, unreachable or replaced. */
+export function findFormerHosts(
+  { etcd }: ControlPlaneDeclaration,
+  assessment: EtcdAssessment | undefined,
+): readonly string[] {
+  if (etcd === undefined || assessment?.quorum === undefined) return [];
+  const { quorum, members, strays } = assessment;
+  const listed = quorum.members.flatMap(({ peerUrls }) => peerUrls.map(hostOfUrl));
+  const hasLeft = (name: string): boolean => {
+    const member = members.find(({ node }) => node === name);
+    if (member === undefined || member.state === "unreachable" || member.state === "moved") return true;
+    return member.entry === undefined && strays.length > 0;
+  };
+  return Object.entries({ ...etcd.retired, ...etcd.members })
+    .filter(([name, { peerUrl }]) => hasLeft(name) && !listed.includes(hostOfUrl(peerUrl)))
+    .filter(([name]) => !listed.includes(hostOfUrl(etcd.members[name]?.formerPeerUrl ?? "")))
+    .flatMap(([name, { peerUrl }]) => [name, hostOfUrl(peerUrl) ?? []].flat());
+}
+
+interface Rewrite {
+  readonly subject: string;
+  readonly live: string;
+  readonly written: string;
+}
+
+/** Returns the working content that the step replaces. */
+function rewritesOf(step: Step, node: ObservedNode, { nodes }: ControlPlaneDeclaration): readonly Rewrite[] {
+  if (step.kind === "writeManifest") {
+    const file = manifestOf(node, step.pod);
+    if (file?.content.kind !== "pod" || !isPodStable(node, step.pod, file.fileName)) return [];
+    return [{ subject: file.fileName, live: JSON.stringify(file.content.pod), written: JSON.stringify(step.manifest) }];
+  }
+  if (step.kind === "writeFile" && step.source.kind === "text") {
+    const live = observedFile(node, step.path)?.text;
+    const declared = nodes[node.node]?.files?.[step.path];
+    if (!live || declared === undefined || findIdleReader(node, declared) !== undefined) return [];
+    return [{ subject: step.path, live, written: step.source.text }];
+  }
+  if (step.kind !== "renewCertificates") return [];
+  const nowSeconds = valueIn(node.host)?.timeSeconds ?? 0;
+  return step.certificates.flatMap(({ path, names: written }) => {
+    const live = valueIn(node.certificates)?.certificates.find((file) => file.path === path);
+    if (live?.authority === undefined || live.isPair === false || checkValidity(live, nowSeconds) !== undefined)
+      return [];
+    return [
+      { subject: path, live: live.names.map(hostOfAltName).join(" "), written: written.map(hostOfAltName).join(" ") },
+    ];
+  });
+}
+
+function names(text: string, host: string): boolean {
+  return replaceWord(text, host, "") !== text;
+}

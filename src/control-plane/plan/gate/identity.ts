@@ -1,0 +1,44 @@
+// The hazards of changing a cluster that is not the recorded one. They carry no risk of their own: a restore or an adoption
+// (propose/adoption.ts) ends them.
+
+import type { Disturbance } from "../../../core/disturbance";
+import { isEtcdStep } from "../../../etcd/steps";
+import { observedNode } from "../../../nodes/observation";
+import type { Plan } from "../../control-plane-plan";
+import { isWait, type Step } from "../../step";
+import type { PassFacts } from "../holds/facts";
+import { alreadyReported, type Hazards } from "./hazards";
+
+export function identityHazards(plan: Plan, facts: PassFacts): (disturbance: Disturbance, step: Step) => Hazards {
+  return (_disturbance, step) => [...onForeignCluster(plan, step), ...withReplacedKeys(plan, facts, step)];
+}
+
+/** Returns the steps on such nodes that disturb nothing, but only prepare or await a refused change. A snapshot is still saved. */
+export function idleSteps(plan: Plan, facts: PassFacts): readonly Step[] {
+  return plan.steps
+    .filter((step) => isWait(step) || step.kind === "reloadUnits" || step.kind === "settleFiles")
+    .filter((step) => onForeignCluster(plan, step).length + withReplacedKeys(plan, facts, step).length > 0);
+}
+
+/** Only the nodes that still have the recorded cluster's data are repaired. */
+// guard: change-foreign-cluster
+function onForeignCluster({ etcd, blockers }: Plan, step: Step): Hazards {
+  if (etcd?.foreign === undefined) return [];
+  const { ownNodes, refusal } = etcd.foreign;
+  if (ownNodes.includes(step.node) || (ownNodes.length > 0 && isEtcdStep(step) && etcd.chain.includes(step))) return [];
+  return blockers.some(({ reason }) => reason === refusal.reason) ? alreadyReported : [{ refusal }];
+}
+
+/**
+ * A process that restarts would load a replaced CA and reject its clients. A node whose CAs could not be checked is not changed either.
+ * The plan already has a blocker for both.
+ */
+// guard: hold-for-replaced-ca
+function withReplacedKeys({ blockers }: Plan, { observations }: PassFacts, step: Step): Hazards {
+  const isReplaced = blockers.some(
+    ({ reason, where }) => reason === "certificates-ca-replaced" && (where === step.node || isEtcdStep(step)),
+  );
+  const node = observedNode(observations, step.node);
+  const isUnchecked = node?.certificates !== undefined && [node.certificates.kind, node.host.kind].includes("unknown");
+  return isReplaced || isUnchecked ? alreadyReported : [];
+}
