@@ -1,0 +1,56 @@
+// etcd's directory was changed on a real kubeadm node after `init`, and then every process stopped.
+
+import { expect } from "chai";
+import { AdoptedCluster } from "./adopted-cluster";
+import { runScript } from "./causes/run-script";
+import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
+
+const mount = (path: string) => `sed -i 's#^      path: /var/lib/etcd$#      path: ${path}#' $manifests/etcd.yaml`;
+
+describe("a stopped kubeadm node whose etcd manifest names another directory", function () {
+  this.timeout(10 * 60_000);
+  let lab: KubeadmLab;
+  let cluster: AdoptedCluster;
+  const shell = (text: string) => runScript(lab.hosts[0], text);
+
+  before(async function () {
+    this.timeout(openTimeoutMs);
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
+    cluster = await AdoptedCluster.of(lab);
+  });
+  after(async () => {
+    cluster?.remove();
+    await lab?.close();
+  });
+
+  it("returns to the declared directory without consent if the other one is a typo", async () => {
+    await lab.kubectl("create configmap before-typo");
+    await shell(`stop_control_plane\n${mount("/var/lbi/etcd")}`);
+    await cluster.expect(0, "up", "--yes");
+    await lab.kubectl("get configmap before-typo");
+  });
+
+  it("starts on the moved data, not on the old copy, and is in sync after the printed commands", async () => {
+    await shell(`stop_control_plane
+      mkdir -p /data
+      cp -a /var/lib/etcd /data/etcd
+      ${mount("/data/etcd")}
+      systemctl start kubelet`);
+    await lab.waitHealthy();
+    await lab.kubectl("create configmap after-move");
+    await shell("stop_control_plane");
+    const oldCopy = () => shell("cat /var/lib/etcd/member/wal/*.wal $manifests/etcd.yaml | sha256sum");
+    const before = await oldCopy();
+
+    const output = await cluster.expect(3, "up", "--yes");
+    await lab.kubectl("get configmap after-move");
+    expect(await oldCopy()).to.deep.equal(before);
+
+    const [, declare, update] = /to keep \/data\/etcd, run `quorate ([^`]+)`, then run `quorate ([^`]+)`/.exec(output);
+    await cluster.expect(0, ...declare.split(" "));
+    await cluster.expect(0, ...update.split(" "), "--yes");
+    await cluster.expect(0, "up", "--yes");
+    await cluster.expectWorking();
+    await lab.kubectl("get configmap after-move");
+  });
+});
