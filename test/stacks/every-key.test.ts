@@ -31,6 +31,7 @@ const bosh = {
   mustRun: ["router"],
   massRecovery: "never",
   monitorIntervalSeconds: 90,
+  accept: ["last-copy-0a1b2c3d4e"],
   resurrection: { enabled: false },
   acceptance: [{ name: "page", command: "true" }],
 };
@@ -81,6 +82,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       files: "../test/stacks/node-files",
       secretFiles: { "nodes/a/etc/default/kubelet": "TOKEN=hunter22" },
       allowRollback: [{ pod: "kube-scheduler", from: "v1.34.3" }],
+      accept: ["last-copy-0a1b2c3d4e"],
       etcd,
       probeTimeoutSeconds: 30,
       repairSeveral: true,
