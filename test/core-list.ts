@@ -34,6 +34,7 @@ export const core: readonly CoreEntry[] = [
     only: /keeps a survivor/,
   },
   { name: "a node's declared files", file: "real/lab/node-files.test.ts", only: /six of them would be fatal/ },
+  { name: "etcd's data was moved", file: "real/lab/moved-data.test.ts", only: /starts on the moved data/ },
   { name: "an unusual etcd layout", file: "real/lab/layouts.test.ts", only: /^the hard layout/ },
   { name: "the example programs", file: "stacks/examples.test.ts" },
   { name: "the kubespray guards", file: "real/ansible/kubespray/guards.test.ts" },

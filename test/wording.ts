@@ -63,7 +63,7 @@ const titleOf = (test: Runnable): string =>
   test
     .fullTitle()
     .replaceAll("\n", " ")
-    .replace(/ \[guard: [^\]]+\]/, "");
+    .replace(/ \[guard: [^\]]+\]/g, "");
 
 function mask(text: string): string {
   const temporary = [fs.realpathSync(tmpdir()), tmpdir()].map((one) => one.replace(/\W/g, "\\$&")).join("|");

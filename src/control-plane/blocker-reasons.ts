@@ -61,7 +61,7 @@ export const controlPlaneReasons = {
       "Quorate does not replace the manifest of a running pod with one that was captured from a broken cluster. Nor does it copy such a cluster's encryption configuration, or restart a working API server with it.",
     cause:
       "`quorate init` adopted the cluster while it was broken, and the manifest has changed since, on the node or in the project, or a repair needs the encryption configuration.",
-    act: "Run `quorate capture --update` to adopt the node's manifest. To apply the declared one, or after you have checked the encryption keys, remove `unverified` from the node in the stack config file.",
+    act: "Run `quorate capture --update` to adopt the node's manifest. To apply the declared one, or after you have checked the encryption keys, accept the printed risk.",
   },
   "file-rejected": {
     meaning:
@@ -81,7 +81,7 @@ export const controlPlaneReasons = {
       "One node has an edit of a kubelet or runtime file that can break ordinary pods. The other nodes wait for your test.",
     cause:
       "Static pods use the host network and already have their images, so no check of `up` can show such a mistake. Only a few settings, such as logging and a higher `maxPods`, need no test.",
-    act: "Start a pod with a new image on that node, and check that it reaches a Service. Then select the other nodes with `--node`, or add the printed entry to `allowRollback`.",
+    act: "Start a pod with a new image on that node, and check that it reaches a Service. Then accept the printed risks.",
   },
   "file-not-loadable": {
     meaning: "A file is not changed, because its reader cannot be restarted safely.",
@@ -134,7 +134,7 @@ export const controlPlaneReasons = {
     meaning:
       "A key file is valid, but does not have the declared fingerprint. `up` does not overwrite it without consent.",
     cause: "The key was rotated after the last capture, or was replaced by mistake.",
-    act: "After a rotation, run `quorate capture --update`. Otherwise add the printed entry to `allowRollback`; `up` then archives the file and restores the declared version from another node or a backup.",
+    act: "After a rotation, run `quorate capture --update`. Otherwise accept the printed risk; `up` then archives the file and restores the declared version from another node or a backup.",
   },
   "key-only-in-memory": {
     meaning: "A restore would stop an API server whose memory may hold the only copy of an encryption key.",

@@ -33,7 +33,7 @@ const rollbackSchema = z
       .string()
       .min(1)
       .describe(
-        "The live value to revert: an image tag such as v1.34.3, or --flag=value. For a file, the refusal prints the value.",
+        "The live value to revert: an image tag such as v1.34.3, or --flag=value. For a file, the value that an earlier release printed; use `accept` instead.",
       ),
   })
   .refine(({ pod, file }) => (pod === undefined) !== (file === undefined), "must have either pod or file")

@@ -128,8 +128,8 @@ describe("the digest of a file that may hold a credential", function () {
       await run(0, "runbook");
       await run(0, "up", "--yes");
       await write("cp-1", second);
-      const [, consent] = /allowRollback '([^']*changed:\d+[^']*)'/.exec(await run(3, "up", "--yes"));
-      await run(0, "config", "set", "quorate:allowRollback", consent);
+      const [, consent] = /--accept ([\w-]+)/.exec(await run(3, "up", "--yes"));
+      await run(0, "config", "set", "quorate:accept", JSON.stringify([consent]));
       await run(0, "up", "--yes");
       const newest = (await run(0, "history"))
         .match(/\d{8}T\d{6}Z\S*/g)

@@ -1,6 +1,8 @@
 // Keeps an edit of a kubelet or runtime file on one node until the owner has tested it. The checks of `up` cannot show that ordinary pods
 // work: static pods use the host network, and already have their images.
 
+import { nameRisk, type NamedRisk } from "../../../core/consent/risk";
+import { acceptRisks, advice } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
 import { type Finding, note } from "../../../core/finding";
@@ -89,10 +91,9 @@ export function planTrials(
     const waiting = further.filter((edit) => isSelected(edit.at) && !consents.accepts(riskOf(edit, nodes)));
     const [next] = waiting;
     const triedOn = first === undefined ? (tried.find(Boolean) ?? "") : nameOf(first.at);
-    const blocker =
-      next && consents.ask(refusal(next, waiting, triedOn), ...waiting.map((edit) => riskOf(edit, nodes)));
     // guard: spread-untested-edit
-    if (blocker !== undefined) {
+    if (next !== undefined) {
+      const blocker = refusal(next, waiting.map((edit) => nameRisk(riskOf(edit, nodes))), triedOn);
       for (const { at } of waiting) {
         const lastSeen = lastApplied?.[nameOf(at)]?.[path]?.live ?? "missing";
         held.push({ node: nameOf(at), path, blocker, mayBeDamaged: lastSeen !== liveDigest(at.node, path) });
@@ -216,13 +217,14 @@ function noteTrial(edit: Edit): Finding {
   return note("file-change-untested", nameOf(at), describeRisk(edit), { path, nextStep });
 }
 
-function refusal(next: Edit, waiting: readonly Edit[], tried: string): Blocker {
-  const names = waiting.map(({ at }) => nameOf(at)).sort();
+function refusal(next: Edit, risks: readonly NamedRisk[], tried: string): Blocker {
+  const names = risks.map(({ where }) => where).sort();
   return {
     reason: "file-needs-test",
     where: nameOf(next.at),
     message: `not changing ${names.join(", ")} until you have tested ${tried}: ${describeRisk(next)}`,
-    nextStep: `${describeTest(next, tried)}; if that fails, correct the declared file`,
+    nextStep: advice`${describeTest(next, tried)}; if that fails, correct the declared file; if it works, ${acceptRisks(risks.map(({ id }) => id))}`,
+    risks,
   };
 }
 

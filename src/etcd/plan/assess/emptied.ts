@@ -93,20 +93,6 @@ export function runsAnotherMember({ settings: { running } = {}, status }: EtcdOb
   return status.kind !== "seen" && running?.name !== undefined && running.name !== name;
 }
 
-/** Returns the directory to which a member's data may have been moved on purpose. The declared directory is then outdated. */
-// guard: revert-moved-data-directory
-export function findMovedData(etcd: EtcdObservation, name: string): string | undefined {
-  const { data, settings: { running, configured } = {}, status, kubeSystem } = etcd;
-  const used = (running ?? configured)?.dataDirectory;
-  if (used === undefined || used === data.directory || runsAnotherMember(etcd, name)) return undefined;
-  if (running === undefined) {
-    const other = data.others?.find(({ path }) => path === `${used}/member`);
-    return other !== undefined && other.writtenAtSeconds >= (data.writtenAtSeconds ?? 0) ? used : undefined;
-  }
-  const isEmpty = isEmptyStore(answered(status)?.revision ?? Infinity, 0);
-  return isEmpty || (data.writtenAtSeconds ?? Infinity) <= (kubeSystem?.createdAtSeconds ?? 0) ? undefined : used;
-}
-
 /** Returns the evidence that a serving cluster has none of the stack's data. Undefined if there is none, or if the operator has agreed. */
 // guard: trust-emptied-cluster
 export function whyEmptied(facts: Facts, quorum: EtcdQuorum): string | undefined {

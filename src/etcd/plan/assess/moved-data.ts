@@ -1,5 +1,6 @@
 // Recognizes a member whose data was moved on purpose, so that the declared directory has an outdated copy or none.
 
+import { dirname } from "node:path/posix";
 import { answered, type EtcdObservation } from "../../observation";
 import { isEmptyStore } from "../adopt";
 import { runsAnotherMember } from "./emptied";
@@ -12,9 +13,11 @@ export const gapSecondsMax = 3600;
 export function findMovedData(etcd: EtcdObservation, name: string): string | undefined {
   const { data, settings: { running, configured } = {}, status, kubeSystem } = etcd;
   const settings = running ?? configured;
-  // A definition that cannot be parsed still names its directory.
-  const named = data.others?.find(({ isNamed }) => isNamed)?.path.slice(0, -"/member".length);
-  const used = settings?.dataDirectory ?? named;
+  // A broken definition still names its directory. Another cluster's data that etcd has not mounted is a restore that never ran.
+  const named = data.others?.find(
+    ({ isNamed, clusterId }) => isNamed && (settings === undefined || clusterId === data.identity?.clusterId),
+  );
+  const used = settings?.dataDirectory ?? (named && dirname(named.path));
   if (used === undefined || used === data.directory || runsAnotherMember(etcd, name)) return undefined;
   const other = data.others?.find(({ path }) => path === `${used}/member`);
   const lastUsed = data.writtenAtSeconds;
@@ -30,6 +33,6 @@ export function findMovedData(etcd: EtcdObservation, name: string): string | und
   }
   // etcd falls back to NAME.etcd if its setting is lost.
   const isDefault = used.endsWith(`/${settings?.name}.etcd`);
-  const isEmpty = data.emptyPaths?.some((path) => `${used}/`.startsWith(`${path}/`));
+  const isEmpty = data.emptyPaths?.some((path) => path === used || path === dirname(used));
   return etcd.service.hasProcess || isDefault || isEmpty ? undefined : used;
 }

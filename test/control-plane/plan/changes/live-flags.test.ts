@@ -122,9 +122,7 @@ describe("a flag that was changed on a node", function () {
       site.inject(added(site, "cp-0", pod, flag));
       const { steps, blockers } = site.preview();
       expect([steps, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["setting-not-revertible"]]);
-      const consent = blockers[0]?.nextActions?.[1];
-      const allowRollback = consent?.kind === "edit-declaration" ? consent.edits[0]?.value : undefined;
-      site.controlPlane = Object.assign({}, site.controlPlane, { allowRollback });
+      site.controlPlane = { ...site.controlPlane, accept: blockers[0].nextActions[1].ids };
       expect(writesOf((await site.settles()).applied)).to.deep.equal([`cp-0 ${pod}`]);
     });
 
