@@ -39,6 +39,7 @@ const stackOnlySettings = [
   "director.clientSecret",
   "passphrase",
   "etcd.restore",
+  "accept",
   "etcd.acceptRevision",
   "etcd.acceptCluster",
   "massRecovery",

@@ -12,9 +12,9 @@ The ID is computed from the facts of that risk. When they change, so does the ID
 | a terminal | answer \`yes\` to the question about it; the default is no | this run |
 | the command line | \`--accept ID\`, once for each risk; with \`fleet\`, name one cluster | this run |
 | a stack config | add the ID to the list \`quorate:accept\` | until you remove it, or the facts change |
-| a program | add the ID to the input \`accept\` of the ControlPlane, StaticPod, NodeService or BoshDeployment | the same |
+| a program | add the ID to the input \`accept\` of the resource | the same |
 
-\`pulumi up\` takes only the last two. \`--yes\` accepts no risk. A refusal without an ID cannot be overruled.
+\`pulumi up\` takes only the last two. \`--yes\` accepts no risk.
 To see the plan that a consent leads to, pass \`--accept\` to \`quorate preview\`.
 
 The plan, the runbook, the report and \`quorate show\` list every accepted risk, and what accepted it. In JSON, these are in \`accepted\`, and
@@ -25,7 +25,9 @@ risk of the same kind is open. On the command line, a malformed ID is an error, 
 
 ## Risks
 
-Some flags and keys accept risks without an ID. They are listed with each risk. Prefer the ID: a flag or key may accept more than you have read.`;
+Some flags and keys accept risks without an ID. They are listed with each risk. Prefer the ID: a flag or key may accept more than you have read.
+
+Settings that state a fact, such as \`retire --gone\` or a file's \`retiredKeys\`, have no ID. Neither has \`--force\`, which changes no node.`;
 
 export function consentsPage(): string {
   const sections = Object.entries(riskTable)
