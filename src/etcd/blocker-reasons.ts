@@ -18,7 +18,7 @@ export const etcdReasons = {
   "etcd-revision-went-back": {
     meaning: "etcd's revision is lower than the recorded revision, so writes have been lost.",
     cause: "An older snapshot was restored, or a member lost its data and started with an empty store.",
-    act: "Find out who restored the cluster. If the current data is correct, set `acceptRevision` under `quorate:etcd`. Otherwise, run `quorate restore` with a source that has the correct data.",
+    act: "Find out who restored the cluster. If the current data is correct, accept the printed risk. Otherwise, run `quorate restore` with a source that has the correct data.",
     avoid: "Do not delete old snapshots or archives until this is resolved.",
   },
   "etcd-access-denied": {
@@ -52,7 +52,7 @@ export const etcdReasons = {
   "etcd-start-failed": {
     meaning: "etcd exits on this node, and there is no evidence that its data is the cause. The member keeps its data.",
     cause: "An invalid setting, a port that is in use, a missing file, wrong permissions, or too little memory.",
-    act: "Fix the error in the message, then run `quorate up`. If you confirm that the data is damaged, add the member's ID to `replaceMemberIds` under `quorate:etcd`.",
+    act: "Fix the error in the message, then run `quorate up`. If you confirm that the data is damaged, accept the printed risk.",
     avoid: "Do not delete its data: a new member on this node would fail in the same way.",
   },
   "etcd-endpoint-misrouted": {
@@ -75,7 +75,7 @@ export const etcdReasons = {
       "Some members report that they belong to a cluster, and Quorate cannot verify that it is the original cluster.",
     cause:
       "Machines came back with data from before a restore, a member was started with `--force-new-cluster` or with an empty data directory, or some members were restored manually.",
-    act: "Decide which cluster to keep. The message shows the config for each choice: `acceptCluster` for a running cluster, `restore` for a survivor or a snapshot. If etcd was emptied, it shows the `quorate restore` command for each copy of the data.",
+    act: "Decide which cluster to keep. The message shows each choice: a risk to accept for a cluster on the nodes, or a restore from a survivor or a snapshot. If etcd was emptied, it shows the `quorate restore` command for each copy of the data.",
     avoid: "Do not write to the cluster until this is resolved: the writes to one side will be lost.",
   },
   "etcd-member-isolated": {
@@ -158,7 +158,7 @@ export const etcdReasons = {
   "etcd-restore-source": {
     meaning: "The declared restore source was rejected: a node has newer data, or a cluster is still running.",
     cause: "Another node has newer data, or the outage is over.",
-    act: "Use the source that the message suggests, or remove `restore`. To discard the newer data on purpose, set `acceptRevision`.",
+    act: "Use the source that the message suggests, or remove `restore`. To discard the newer data on purpose, accept the printed risk.",
     avoid: "Do not shut down the node with the newer data to bypass this check.",
   },
   "etcd-restore-used": {

@@ -58,10 +58,6 @@ const typed: readonly Typed[] = [
   { printed: "config set --path quorate:nodes.cp-0.access.host 10.0.0.10" },
   { printed: "config get --path quorate:nodes.cp-0.access.host", shows: /^10.0.0.10$/m },
   {
-    printed: "config set --path quorate:etcd.acceptCluster …",
-    as: "config set --path quorate:etcd.acceptCluster 22222222-2222-4222-8222-222222222222",
-  },
-  {
     printed: "config set quorate:allowRollback …",
     as: `config set quorate:allowRollback '[{"file":"/etc/default/kubelet","from":"missing"}]'`,
   },
@@ -80,7 +76,7 @@ const typed: readonly Typed[] = [
   { printed: "explain etcd-quorum-lost", shows: /restore/ },
   { printed: "explain certificates-not-signable", shows: /expired-authority/ },
   { printed: "explain key-file-lost", shows: /restore-pki/ },
-  { printed: "explain certificates-ca-replaced", shows: /acceptAuthorities/ },
+  { printed: "explain certificates-ca-replaced", shows: /restore-pki/ },
 ];
 
 /** Commands that need hosts, a director or minutes are run by other tests. Maps a command's first word to its test. */

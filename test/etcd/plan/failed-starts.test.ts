@@ -1,5 +1,6 @@
 // A member that keeps crashing is replaced only if its data is the cause.
 
+import { Consents } from "../../../src/core/consent";
 import { expect } from "chai";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { expectWording } from "../../wording";
@@ -97,6 +98,13 @@ describe("planEtcd for a member that keeps crashing", () => {
     });
     expect(kinds(plan(exits(), { replaceMemberIds }))).to.include("etcdRemoveMember");
     expect(kinds(plan((etcd) => etcd, { replaceMemberIds }))).to.deep.equal([]);
+  });
+
+  it("replaces it once the printed risk is accepted", () => {
+    const consents = new Consents({ accept: plan(exits()).blockers[0]?.risks?.map(({ id }) => id) });
+    const accepted = planEtcd(planInput(declare(3, "systemd"), change(views, "cp-2", exits()), { consents }));
+    expect(kinds(accepted)).to.include("etcdRemoveMember");
+    expect(consents.accepted.map(({ kind }) => kind)).to.deep.equal(["replace-member"]);
   });
 
   it("reports a known cause between two restarts by monit, which does not count restarts", () => {

@@ -77,9 +77,17 @@ describe("an emptied etcd on a real host", function () {
     expectExit(await project.up(), 0);
     await startEmpty("rm -r /var/lib/etcd/member");
     await project.run("refresh", "--yes");
-    await project.succeed(...(await printedCommand("config")));
+    await project.succeed(...(await printedCommand("up")), "--yes");
     expectExit(await project.up(), 0);
-    await project.succeed("config", "rm", "--path", "quorate:etcd.acceptCluster");
+  });
+
+  it("is not started without consent once it has stopped", async () => {
+    expectExit(await project.up(), 0);
+    await startEmpty("rm -r /var/lib/etcd/member");
+    await host.run("systemctl stop etcd");
+    const consent = await printedCommand("up");
+    await host.run("! systemctl is-active etcd");
+    await project.succeed(...consent, "--yes");
     expectExit(await project.up(), 0);
   });
 
@@ -120,9 +128,9 @@ describe("an emptied etcd on a real host", function () {
       for (const recordedIn of ["etcd.identity", "the state"]) {
         await startEmpty("sleep 1; rm -r /var/lib/etcd/member", false);
         await project.run("refresh", "--yes");
-        const command = await printedCommand("config");
-        expect(command.at(-1), recordedIn).to.match(/^[0-9a-f]+@\d+$/);
-        await project.succeed(...command);
+        const command = await printedCommand("up");
+        expect(command.at(-1), recordedIn).to.match(/^adopt-emptied-/);
+        await project.succeed(...command, "--yes");
         expectExit(await project.up(), 0);
         expectExit(await project.up(), 0);
       }
@@ -138,7 +146,7 @@ describe("an emptied etcd on a real host", function () {
       expectExit(await project.up(), 0);
       await startEmpty("sleep 1; rm -r /var/lib/etcd/member/*", false);
       await purge();
-      await project.succeed(...(await printedCommand("config")));
+      await project.succeed(...(await printedCommand("up")), "--yes");
       expectExit(await project.up(), 0);
     });
 
@@ -159,7 +167,7 @@ describe("an emptied etcd on a real host", function () {
           --initial-advertise-peer-urls "$ETCD_INITIAL_ADVERTISE_PEER_URLS" &&
         rm -r /var/lib/etcd/member && mv /var/tmp/by-hand/member /var/lib/etcd && chown -R "$owner" /var/lib/etcd && systemctl start etcd`);
       await lab.waitHealthy();
-      await project.succeed(...(await printedCommand("config")));
+      await project.succeed(...(await printedCommand("up")), "--yes");
       expectExit(await project.up(), 0);
     });
   });

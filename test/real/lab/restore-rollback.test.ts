@@ -73,12 +73,12 @@ describe("a rollback of a healthy etcd with IPv6 peer URLs", function () {
     await lab?.close();
   });
 
-  it("adopts the rotated CA only once the declaration names it", async () => {
+  it("adopts the rotated CA only once a consent names it", async () => {
     const output = expectExit(await project.up(), 3);
     expect(output).to.contain("certificates-ca-replaced");
-    declare(project, { "quorate:certificates": { acceptAuthorities: [/sha256:\w{64}/.exec(output)?.[0]] } });
-    expectExit(await project.up(), 0);
     declare(project, { "quorate:certificates": {} });
+    const ids = [...new Set(output.match(/adopt-keys-\w{10}/g))];
+    expectExit(await project.up(...ids.flatMap((id) => ["--accept", id])), 0);
     expectExit(await project.up(), 0);
   });
 

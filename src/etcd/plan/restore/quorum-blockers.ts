@@ -84,7 +84,7 @@ export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }
   return advisedBlocker(
     kind === "behind" ? "etcd-revision-went-back" : "etcd-forked",
     nodes[0] ?? "",
-    `etcd's data on ${nodes.join(", ")} is not the recorded cluster's: ${evidence}`,
+    `etcd's data on ${nodes.join(", ")} differs from the stack's record: ${evidence}`,
     adoption === undefined
       ? back
       : {
