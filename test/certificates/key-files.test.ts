@@ -96,7 +96,7 @@ describe("declared key material", () => {
       const controlPlane = node.declare(undefined, { accept });
       const planner = new Planner({ controlPlane, recorded, listSnapshots: () => ({ backups: [] }) });
       const made = planner.plan(facts.observations);
-      return { drifts: made.drifts.filter(({ kind }) => kind === "certificate"), state: planner.settle(made) };
+      return { drifts: made.drifts.filter(({ kind }) => kind === "certificate"), state: planner.memory.settle(made) };
     };
     expect(run(run({}).state).drifts).not.to.be.empty;
     expect(run(run({}, actionsOf(blockers[0]).at(-1).ids).state).drifts).to.deep.equal([]);

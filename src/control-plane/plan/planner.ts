@@ -4,12 +4,6 @@
 import { type Audience, allWorded } from "../../core/advice";
 import { type Consents, withAccepted } from "../../core/consent";
 import { knownFields } from "../../core/known-fields";
-import { observedViews } from "../../etcd/assessment";
-import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
-import { adoptableRevision } from "../../etcd/plan/adopt";
-import { recordOf, voterUrlsOf } from "../../etcd/plan/assess/cluster-identity";
-import { originToRecord, withDeclaredIdentity } from "../../etcd/plan/assess/emptied";
-import { viewOf } from "../../etcd/plan/assess/views";
 import { planEtcd } from "../../etcd/plan/plan";
 import type { EtcdPlanInput } from "../../etcd/planning";
 import type { NodeObservation } from "../../nodes/observation";
@@ -17,19 +11,15 @@ import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { isTakeBack } from "../step";
 import { withWaitsInScope } from "./causes/known-causes";
-import { recordCas } from "./certificates/replaced-cas";
 import { guardChanges } from "./changes/guard";
-import { recordApplied } from "./changes/last-applied";
+import { ClusterMemory } from "./cluster-memory";
 import { consentsOf } from "./consents";
-import { recordLoaded } from "./files/loaded";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyApprovalRules, applyScopeRules, gateThen, type Pass } from "./holds/apply";
 import type { DeclaredPart, PassFacts } from "./holds/facts";
 import { requestApiChecks } from "./keys/in-memory";
-import { adoptAccepted } from "./propose/adoption";
 import { planControlPlane } from "./propose/control-plane";
 import type { EtcdPlanner } from "./propose/etcd";
-import { withoutRetired } from "./propose/retirement";
 import { checkRecovery, type RecoveryCheck, recoveryNotChecked } from "./recoverability";
 import { withNextActions } from "./report/next-actions";
 import { reconcileRemedies } from "./report/remedies";
@@ -78,10 +68,9 @@ export interface PlannerOptions
 
 const emptyPlan: Plan = { drifts: [], steps: [], blockers: [], problems: [], notes: [] };
 
-/** Makes the plans of one run, and remembers the cluster that it first observed. */
+/** Makes the plans of one run. */
 export class Planner {
-  private known: RecordedState;
-  private lastObservations: readonly NodeObservation[] = [];
+  readonly memory: ClusterMemory;
   private lastEtcdInput: EtcdPlanInput | undefined;
   private hasTakenBack = false;
   private lasting: Consents["lasting"] = [];
@@ -91,44 +80,39 @@ export class Planner {
   );
 
   constructor(private readonly options: PlannerOptions) {
-    this.known = options.recorded;
+    this.memory = new ClusterMemory(options);
     this.agreed = new AgreedPlan(options.agreement, options.onUnshownSteps);
-  }
-
-  /** The stack's state, plus the etcd revision and cluster identity that this run has adopted from its observations. */
-  get recorded(): RecordedState {
-    return this.known;
   }
 
   /** Returns the input of the next plan for these observations. */
   inputFor(observations: readonly NodeObservation[]): PlannerInput {
     const { controlPlane, onlyNodes, declares, request, listSnapshots } = this.options;
-    const history = { ...this.known, ...listSnapshots() };
+    const history = { ...this.memory.recorded, ...listSnapshots() };
     return { controlPlane, observations, history, onlyNodes, declares, ...knownFields({ request }) };
   }
 
   /** Plans from the observations of the declared nodes and of the retired nodes that have `access`. */
   plan(observed: readonly NodeObservation[]): Plan {
-    this.known = adoptAccepted(this.known, () => this.inputFor(observed), this.options.controlPlane);
+    this.memory.observe(observed, () => this.inputFor(observed));
     const facts = this.factsFor(observed);
-    const { controlPlane, observations, declares } = facts;
-    this.lastObservations = observations;
     const passes: readonly Pass[] = [
       // Propose steps.
-      () => this.proposeRepairs(observed),
+      this.proposeRepairs(observed),
       reportUnobserved,
-      (plan) => (facts.restore ? this.restore.apply(plan, facts.restore, facts.consents) : plan),
+      this.proposeRestore,
       requestApiChecks,
-      // Keep the steps that this run may take.
-      (plan) => narrowReports(plan, declares, observations),
+      // Keep what this resource and this run cover.
+      narrowReports,
       applyScopeRules,
-      // Hold the steps that have no reason, or a risk without consent.
-      gateThen(applyApprovalRules, withWaitsInScope, (plan) => reportIgnored(plan, controlPlane)),
-      // Word the result.
-      (plan) => withAccepted(plan, { accepted: this.known.adoptions ?? [] }),
-      withNextActions,
-      reconcileRemedies,
-      (plan) => this.wordAdvice(plan),
+      // Hold the steps that have no reason, or a risk without consent. The rest cannot undo that.
+      gateThen(
+        applyApprovalRules,
+        withWaitsInScope,
+        reportIgnored,
+        withNextActions,
+        reconcileRemedies,
+        this.wordAdvice,
+      ),
     ];
     const plan = passes.reduce((draft, pass) => pass(draft, facts), emptyPlan);
     this.hasTakenBack ||= plan.steps.some(isTakeBack);
@@ -137,7 +121,7 @@ export class Planner {
 
   private factsFor(observed: readonly NodeObservation[]): PassFacts {
     const { controlPlane, onlyNodes, declares, request } = this.options;
-    const observations = withoutRetired(controlPlane, observed);
+    const { observations } = this.memory;
     return {
       controlPlane,
       observations,
@@ -156,102 +140,27 @@ export class Planner {
     return consentsOf(controlPlane, { restore, lasting: this.lasting, hasTakenBack: this.hasTakenBack, onlyNodes });
   }
 
-  private wordAdvice(plan: Plan): Plan {
+  private proposeRepairs(observed: readonly NodeObservation[]): Pass {
+    return () => {
+      const plan = this.memory.learnFrom(observed, () => this.planUnscoped(observed));
+      return withAccepted(plan, { accepted: this.memory.recorded.adoptions ?? [] });
+    };
+  }
+
+  private readonly proposeRestore: Pass = (plan, { restore, consents }) =>
+    restore ? this.restore.apply(plan, restore, consents) : plan;
+
+  private readonly wordAdvice: Pass = (plan) => {
     const { audience, onlyNodes, request } = this.options;
     if (audience === "unknown") return plan;
     const reader = { onlyNodes, command: request && "restore", ...audience };
     return { ...plan, blockers: allWorded(plan.blockers, reader), notes: allWorded(plan.notes, reader) };
-  }
+  };
 
   /** Plans the outages of the cluster, with the same input and limits as the last plan. */
   checkRecovery({ etcd }: Plan): RecoveryCheck {
     if (etcd === undefined || this.lastEtcdInput === undefined) return recoveryNotChecked("etcd is not declared");
-    return checkRecovery(this.lastEtcdInput, etcd.assessment, this.lastObservations);
-  }
-
-  /** Returns what to record in the stack's state after the run's last plan. */
-  settle(plan: Plan): RecordedState {
-    const observed = [this.known.lastApplied, this.options.controlPlane, this.lastObservations] as const;
-    const lastApplied = recordLoaded(recordApplied(...observed), ...observed);
-    const lastAuthorities = this.casToRecord();
-    const { isAdopted: _isAdopted, adoptions: _adoptions, ...ofEtcd } = this.settleEtcd(plan);
-    return { ...ofEtcd, ...knownFields({ lastApplied, lastAuthorities }) };
-  }
-
-  /**
-   * Returns the CAs to record after a refresh. An `up` that finds no difference only refreshes, so a state without CAs would never get
-   * them from `settle`.
-   */
-  adoptCas({ drifts, blockers }: Plan): Pick<RecordedState, "lastAuthorities"> {
-    if (this.known.lastAuthorities !== undefined || drifts.length + blockers.length > 0) return {};
-    return knownFields({ lastAuthorities: this.casToRecord() });
-  }
-
-  /** Returns the UID or the creation time to record after a refresh, if the state has a cluster without one. */
-  adoptIdentity(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
-    const { lastRevision, lastKubeSystem } = this.options.recorded;
-    const isDoubtful = plan.drifts.length + plan.blockers.length > 0 || this.known.isAdopted === true;
-    if (lastRevision === undefined || lastKubeSystem !== undefined || isDoubtful) return {};
-    return this.identityOf(plan);
-  }
-
-  private identityOf(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
-    const { lastKubeSystem, lastCreatedBySeconds, lastMarks } = this.settleEtcd(plan);
-    return knownFields({ lastKubeSystem, lastCreatedBySeconds, lastMarks });
-  }
-
-  /** A resource for one pod or service records none, because it has no input that could accept a new CA. */
-  private casToRecord(): RecordedState["lastAuthorities"] {
-    const { controlPlane, declares } = this.options;
-    return declares === undefined
-      ? recordCas(controlPlane, this.lastObservations, this.known.lastAuthorities)
-      : undefined;
-  }
-
-  private settleEtcd(plan: Plan): RecordedState {
-    const { etcd } = this.options.controlPlane;
-    const quorum = plan.etcd?.assessment.quorum;
-    if (etcd === undefined || quorum === undefined) return this.known;
-    const known = withDeclaredIdentity(etcd, this.known);
-    const origin = originToRecord(observedViews(this.lastObservations.map(viewOf)), quorum, known);
-    return { ...recordOf(etcd, quorum, known.lastKubeSystem), ...origin };
-  }
-
-  /**
-   * Makes a plan. If the stack has no recorded etcd revision yet, this run adopts an observed revision in its place. That is the revision
-   * of the quorum or, without a quorum, the revision of a single member whose store is not empty.
-   */
-  private proposeRepairs(observations: readonly NodeObservation[]): Plan {
-    const plan = this.planUnscoped(observations);
-    this.followMarks(plan);
-    if (this.known.lastRevision !== undefined || plan.etcd === undefined) return plan;
-    const { quorum } = plan.etcd.assessment;
-    if (quorum !== undefined && this.options.controlPlane.etcd !== undefined) {
-      // Record the cluster now, so that it is still recognized after a repair removes members.
-      this.known = {
-        ...this.identityOf(plan),
-        ...this.known,
-        lastRevision: quorum.revision,
-        lastClusterId: quorum.clusterId,
-        lastPeerUrls: voterUrlsOf(this.options.controlPlane.etcd, quorum),
-      };
-      return plan;
-    }
-    const lastRevision = adoptableRevision(plan.etcd.assessment, observations.map(viewOf));
-    if (lastRevision === undefined) return plan;
-    this.known = { ...this.known, lastRevision };
-    const adopted = this.planUnscoped(observations);
-    // Only the first plan has the note that asks the operator to check the adopted revision.
-    const notes = plan.notes.filter(({ kind }) => kind === unrecordedRevisionKind);
-    return { ...adopted, notes: [...adopted.notes, ...notes] };
-  }
-
-  /** One run may replace every member, so it also recognizes the cluster by the members that have joined. */
-  private followMarks({ etcd }: Plan): void {
-    const { lastMarks, lastClusterId } = this.known;
-    const { clusterId, marks } = etcd?.assessment.quorum ?? {};
-    if (lastMarks === undefined || marks === undefined || clusterId !== lastClusterId) return;
-    this.known = { ...this.known, lastMarks: [...new Set([...lastMarks, ...marks])] };
+    return checkRecovery(this.lastEtcdInput, etcd.assessment, this.memory.observations);
   }
 
   private planUnscoped(observations: readonly NodeObservation[]): Plan {
@@ -263,7 +172,7 @@ export class Planner {
     // With a consent by ID, a plan also depends on the run's earlier plans.
     return cache === undefined || this.options.controlPlane.accept?.length
       ? make()
-      : cache(this.known, observations, make);
+      : cache(this.memory.recorded, observations, make);
   }
 
   private make({ controlPlane, observations, history }: PlannerInput, onEtcd?: (input: EtcdPlanInput) => void): Plan {

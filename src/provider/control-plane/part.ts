@@ -122,7 +122,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const scope = { declares: part.declares, onlyNodes: record?.order.nodes };
         const { planner, readBackups } = plannerFor(controlPlane, context, scope);
         await readBackups(observed, nodes);
-        const { recorded } = planner;
+        const { recorded } = planner.memory;
         const checkApi = isWhole ? (seen: readonly NodeObservation[]) => withApiChecks(seen, nodes) : undefined;
         const input = planner.inputFor(observed);
         const planFor = (all: typeof observed) => planWithApiChecks(all, (seen) => planner.plan(seen), checkApi);
@@ -131,7 +131,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const explained = withDiagnostics(controlPlane, observed, diagnosed);
         const fullPlan = explained === observed ? plain : await planFor(explained);
         cache.notePlan(controlPlane, fullPlan, observed);
-        const floor = { ...recorded, ...planner.adoptCas(fullPlan), ...planner.adoptIdentity(fullPlan) };
+        const floor = { ...recorded, ...planner.memory.adoptCas(fullPlan), ...planner.memory.adoptIdentity(fullPlan) };
         const podNames = podNamesOf(controlPlane, context.recorded);
         const checked = noteObstacles(fullPlan, planner, podNames, controlPlane, context);
         const noted = noteLostPods(checked, controlPlane, context.recorded, observations);
@@ -271,8 +271,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         // Without a record, the Pulumi CLI prints the reasons last.
         const told = record === undefined && outcome.reasons.length > 0 ? untold.map(findingSentence) : [];
         const podNames = keptPodNames(controlPlane, podNamesOf(controlPlane, context.recorded));
-        retireSnapshotsAfterRestore(controlPlane, plan, planner.recorded);
-        const settled = planner.settle(plan);
+        retireSnapshotsAfterRestore(controlPlane, plan, planner.memory.recorded);
+        const settled = planner.memory.settle(plan);
         const outputs = controlPlaneOutputs(inputs, { controlPlane, podNames, observations, plan, floor: settled });
         return { inputs, outputs, reasons: [...outcome.reasons, ...told] };
       });

@@ -142,7 +142,7 @@ export async function runUp(
       onEvent: (event) => watcher.onEvent?.(event),
     });
     checker.checkEnd(result);
-    return { result, violations: checker.violations, recorded: planner.settle(result.plan) };
+    return { result, violations: checker.violations, recorded: planner.memory.settle(result.plan) };
   } catch (error) {
     if (error instanceof OperatorKilled) return { result: undefined, violations: checker.violations };
     throw error;

@@ -134,6 +134,8 @@ describe("etcd's data that was moved without a capture", function () {
     await cluster.repair();
     const nodes = Object.keys(cluster.controlPlane.nodes);
     for (const node of nodes) cluster.suffer([{ kind: "owner-moved-data", node, to: "/data/etcd", removesOld }], 180);
+    // The state then has a revision that the old copy lacks.
+    expect((await cluster.up()).steps).to.deep.equal([]);
     const stops = (node: string) => [
       { kind: "service-stopped", node, service: "kubelet" },
       { kind: "containers-stopped", node },

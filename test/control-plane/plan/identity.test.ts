@@ -45,7 +45,7 @@ function run({ count = 3, faults = [], member = (etcd) => etcd, recorded, etcd, 
     listSnapshots: () => ({ backups: [] }),
   });
   const plan = planner.plan(observations);
-  return { plan, ids: openRisks(plan).map((risk) => risk.id), state: planner.settle(plan) };
+  return { plan, ids: openRisks(plan).map((risk) => risk.id), state: planner.memory.settle(plan) };
 }
 
 const reasonsOf = ({ blockers }: Plan) => blockers.map(({ reason }) => reason);

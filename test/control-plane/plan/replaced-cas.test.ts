@@ -51,7 +51,7 @@ function run(
   const planner = new Planner({ controlPlane, recorded, listSnapshots: () => ({ backups: [] }) });
   const plan = planner.plan(observations);
   const refused = plan.blockers.filter(({ reason }) => reason === "certificates-ca-replaced");
-  return { plan, refused, kinds: plan.steps.map(({ kind }) => kind), state: planner.settle(plan) };
+  return { plan, refused, kinds: plan.steps.map(({ kind }) => kind), state: planner.memory.settle(plan) };
 }
 
 describe("a replaced CA", () => {
@@ -129,7 +129,10 @@ describe("a replaced CA", () => {
   });
 
   it("offers a resource for one pod no setting that it lacks", () => {
-    const { blockers } = narrowReports(run([regenerated], unrecorded, null).plan, "pod", []);
+    const { blockers } = narrowReports(run([regenerated], unrecorded, null).plan, {
+      declares: "pod",
+      observations: [],
+    });
     expect(JSON.stringify(blockers)).to.contain("put the old CA back").and.not.to.contain("acceptAuthorities");
   });
 

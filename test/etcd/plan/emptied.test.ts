@@ -5,7 +5,8 @@ import type { EtcdHistory } from "../../../src/etcd/assessment";
 import { bootstrapClusterId } from "../../../src/etcd/cluster-id";
 import { lacksUid } from "../../../src/etcd/kube-system";
 import { recordOf } from "../../../src/etcd/plan/assess/cluster-identity";
-import { findMovedData, withDeclaredIdentity } from "../../../src/etcd/plan/assess/emptied";
+import { withDeclaredIdentity } from "../../../src/etcd/plan/assess/emptied";
+import { findMovedData } from "../../../src/etcd/plan/assess/moved-data";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
 import { expectWording } from "../../wording";
@@ -209,6 +210,24 @@ describe("a unit that runs etcd in an undeclared directory", () => {
   it("may have the member's data, unless it started empty [guard: revert-moved-data-directory]", () => {
     const etcd = data({ writtenAtSeconds: nowSeconds - 90 })(runsAs("cp-0")(voterEtcd(alone, "cp-0")));
     expect([original, emptied].map((store) => findMovedData(store(etcd), "cp-0"))).to.deep.equal(["/new", undefined]);
+  });
+
+  it("is judged by the disks while it is stopped, and a directory that was not searched counts as newer", () => {
+    const settings = { configured: { name: "cp-0", dataDirectory: "/new" } };
+    const movedWith = (found: object, known: object = { settings }) => {
+      const etcd = data({ writtenAtSeconds: 500, createdAtSeconds: 100, ...found })(stopped(voterEtcd(alone, "cp-0")));
+      return findMovedData({ ...etcd, ...known }, "cp-0");
+    };
+    const other = (facts: object) => ({
+      others: [{ path: "/new/member", writtenAtSeconds: 900, isNamed: true, ...facts }],
+    });
+    const [copy, startedEmpty] = [other({ createdAtSeconds: 100 }), other({ createdAtSeconds: 510 })];
+    const moved = [movedWith({}), movedWith(copy), movedWith(other({})), movedWith(copy, { settings: undefined })];
+    expect(moved).to.deep.equal(moved.map(() => "/new"));
+    const kept = [{ emptyPaths: ["/new"] }, startedEmpty, other({ writtenAtSeconds: 400 })].map((found) =>
+      movedWith(found),
+    );
+    expect(kept).to.deep.equal(kept.map(() => undefined));
   });
 
   it("is restarted with its repaired settings only if it runs another member", () => {

@@ -30,10 +30,10 @@ import {
 } from "./node-rules";
 import { holdRefusedPods, holdUnrelatedToUndo } from "./pod-rules";
 
-/** 1. The etcd chain (the ordered steps that repair etcd). These rules apply before the steps of each node are planned. */
+/** The etcd chain (the ordered steps that repair etcd). These rules apply before the steps of each node are planned. */
 export const applyRenewalRules = listStage([holdChainForUnreadyNodes]);
 
-/** 2. The steps of each node. */
+/** The steps of each node. */
 export const applyNodeRules = listStage([
   holdLockedNode,
   holdUnverifiedMachine,
@@ -44,20 +44,20 @@ export const applyNodeRules = listStage([
   holdSecondStart,
 ]);
 
-/** 3. The etcd chain, once the blockers of all nodes are known. */
+/** The etcd chain, once the blockers of all nodes are known. */
 export const applyLockRules = listStage([holdChainWhileLocked]);
 
-/** 4. The nodes' steps and the chain, joined into one plan. */
+/** The nodes' steps and the chain, joined into one plan. */
 export const applyQuorumRules = planStage<void>([holdWaitsWithoutQuorum]);
 export const applyCauseRules = planStage<void>([holdDefeated]);
 
-/** 5. Declared changes that are refused or belong to a later stage of a rollout. */
+/** Declared changes that are refused or belong to a later stage of a rollout. */
 export const applyChangeRules = planStage([holdRefusedPods, holdLaterStages]);
 
-/** 6. A restore of files alone. */
+/** A restore of files alone. */
 export const applyRestoreRules = planStage<RestoreFacts>([holdDataChanges]);
 
-/** 7. Steps that this resource or this run is not allowed to run. */
+/** Steps that this resource or this run is not allowed to run. */
 export const applyScopeRules = planStage<ScopeFacts>([holdUndeclared, holdIgnored, holdOtherNodes]);
 
 const applyRiskRules = planStage([holdRisks]);
@@ -70,20 +70,24 @@ export type Pass = (plan: Plan, facts: PassFacts) => Plan;
 export function gateThen(...later: readonly Pass[]): Pass {
   return (proposed, facts) => {
     const gated = applyRiskRules(proposed, facts);
-    const plan = later.reduce((draft, pass) => pass(draft, facts), gated);
-    // guard: bypass-gate
-    if (plan.steps.some((step) => !gated.steps.includes(step))) throw invariantError("a step was added after the gate");
-    const dropped = gated.blockers
-      .slice(proposed.blockers.length)
-      .filter((blocker) => !plan.blockers.includes(blocker));
-    return withAccepted(applyHold(plan, { steps: [], blockers: dropped }), facts.consents);
+    const refusals = gated.blockers.slice(proposed.blockers.length);
+    let plan = withAccepted(gated, facts.consents);
+    for (const pass of later) {
+      const next = pass(plan, facts);
+      // guard: bypass-gate
+      if (next.steps.some((step) => !gated.steps.includes(step)))
+        throw invariantError("a step was added after the gate");
+      const dropped = refusals.filter(({ message }) => !next.blockers.some((kept) => kept.message === message));
+      plan = applyHold(next, { steps: [], blockers: dropped });
+    }
+    return plan;
   };
 }
 
-/** 8. Only for `up`, when the rehearsal of the plan in the simulator failed or could not run. */
+/** Only for `up`, when the rehearsal of the plan in the simulator failed or could not run. */
 export const applyRehearsalRules = planStage([holdUnrehearsed]);
 
-/** 9. Only for `undo`. */
+/** Only for `undo`. */
 export const applyUndoRules = planStage([holdUnrelatedToUndo]);
 
 interface Remaining<S> {

@@ -42,7 +42,7 @@ export function holdIgnored(plan: Plan, { controlPlane }: ScopeFacts): PlanHold 
 }
 
 /** Turns the faults of ignored parts into notes. Their blockers stay if they may be the reason why something else is not repaired. */
-export function reportIgnored(plan: Plan, controlPlane: ControlPlaneDeclaration): Plan {
+export function reportIgnored(plan: Plan, { controlPlane }: ScopeFacts): Plan {
   const ignored = new IgnoredParts(controlPlane);
   if (ignored.isEmpty) return plan;
   const drifts = plan.drifts.filter((drift) => !ignored.hasDrift(drift));

@@ -3,7 +3,7 @@
 import { advice, quorate } from "../../../core/advice";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { Blocker, Plan } from "../../control-plane-plan";
-import type { DeclaredPart, ScopeFacts } from "../holds/facts";
+import type { ScopeFacts } from "../holds/facts";
 import { type Hold, noHold } from "../holds/hold";
 
 /** Holds back the steps that are outside the resource's scope. */
@@ -16,12 +16,8 @@ export function holdUndeclared({ steps }: Plan, { declares, observations }: Scop
   return { steps: steps.filter((step) => step.kind === "archiveStrayManifest" && !copies.has(step.fileName)) };
 }
 
-/** Drops the drifts, blockers and notes outside the resource's scope. `part` is undefined for an entire control plane. */
-export function narrowReports(
-  plan: Plan,
-  part: DeclaredPart | undefined,
-  observations: readonly NodeObservation[],
-): Plan {
+/** Drops the drifts, blockers and notes outside the resource's scope. */
+export function narrowReports(plan: Plan, { declares: part, observations }: ScopeFacts): Plan {
   if (part === undefined) return plan;
   if (part === "services") return narrowToServices(plan);
   const copies = podFiles(observations);

@@ -1,5 +1,6 @@
 // Declared files across upgrades: what `up` reverts, and what `capture --update` adopts.
 
+import { createHash } from "node:crypto";
 import { expect } from "chai";
 import { updateDeclaration } from "../../../../src/control-plane/capture/declaration";
 import { findOutdatedFiles } from "../../../../src/control-plane/plan/changes/file-changes";
@@ -139,8 +140,12 @@ describe("declared files and deliberate change", function () {
     update();
     await site.settles();
     site.controlPlane = outdated;
-    const [, consent = ""] = /'(\[.*\])'/.exec(site.preview().blockers[0]?.nextStep ?? "") ?? [];
-    site.controlPlane = { ...outdated, allowRollback: JSON.parse(consent) };
+    const [{ id }] = site.preview().blockers[0].risks;
+    site.controlPlane = { ...outdated, accept: [id] };
+    expect(site.preview().blockers).to.deep.equal([]);
+    const { path } = site.preview().drifts[0];
+    const from = `sha256:${createHash("sha256").update(text()).digest("hex").slice(0, 16)}`;
+    site.controlPlane = { ...outdated, allowRollback: [{ file: path, from }] };
     await site.settles();
     expect(text()).to.contain("maxPods: 110");
     expect(site.preview().notes.map(({ kind }) => kind)).to.include("rollback-consent-unused");

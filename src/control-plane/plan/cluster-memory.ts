@@ -1,0 +1,137 @@
+// What a run knows about its cluster: the stack's state, and what the run adopts from its observations. It becomes the next state.
+
+import { knownFields } from "../../core/known-fields";
+import { observedViews } from "../../etcd/assessment";
+import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
+import { adoptableRevision } from "../../etcd/plan/adopt";
+import { recordOf, voterUrlsOf } from "../../etcd/plan/assess/cluster-identity";
+import { originToRecord, withDeclaredIdentity } from "../../etcd/plan/assess/emptied";
+import { viewOf } from "../../etcd/plan/assess/views";
+import type { NodeObservation } from "../../nodes/observation";
+import type { Plan } from "../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../declaration";
+import { recordCas } from "./certificates/replaced-cas";
+import { recordApplied } from "./changes/last-applied";
+import { recordLoaded } from "./files/loaded";
+import type { RecordedState } from "./history";
+import type { DeclaredPart } from "./holds/facts";
+import { adoptAccepted } from "./propose/adoption";
+import { withoutRetired } from "./propose/retirement";
+import type { RestoreInput } from "./restore/request";
+
+interface MemoryOptions {
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly declares?: DeclaredPart | undefined;
+  readonly recorded: RecordedState;
+}
+
+export class ClusterMemory {
+  private known: RecordedState;
+  private lastObservations: readonly NodeObservation[] = [];
+
+  constructor(private readonly options: MemoryOptions) {
+    this.known = options.recorded;
+  }
+
+  /** The stack's state, plus the etcd revision and cluster identity that this run has adopted. */
+  get recorded(): RecordedState {
+    return this.known;
+  }
+
+  /** The latest observations of the declared nodes. */
+  get observations(): readonly NodeObservation[] {
+    return this.lastObservations;
+  }
+
+  /** Takes in new observations, and the identity in them that the operator has accepted. */
+  observe(observed: readonly NodeObservation[], readInput: () => RestoreInput): void {
+    const { controlPlane } = this.options;
+    this.known = adoptAccepted(this.known, readInput, controlPlane);
+    this.lastObservations = withoutRetired(controlPlane, observed);
+  }
+
+  /** Returns what to record in the stack's state after the run's last plan. */
+  settle(plan: Plan): RecordedState {
+    const observed = [this.known.lastApplied, this.options.controlPlane, this.lastObservations] as const;
+    const lastApplied = recordLoaded(recordApplied(...observed), ...observed);
+    const lastAuthorities = this.casToRecord();
+    const { isAdopted: _isAdopted, adoptions: _adoptions, ...ofEtcd } = this.settleEtcd(plan);
+    return { ...ofEtcd, ...knownFields({ lastApplied, lastAuthorities }) };
+  }
+
+  /**
+   * Returns the CAs to record after a refresh. An `up` that finds no difference only refreshes, so a state without CAs would never get
+   * them from `settle`.
+   */
+  adoptCas({ drifts, blockers }: Plan): Pick<RecordedState, "lastAuthorities"> {
+    if (this.known.lastAuthorities !== undefined || drifts.length + blockers.length > 0) return {};
+    return knownFields({ lastAuthorities: this.casToRecord() });
+  }
+
+  /** Returns the UID or the creation time to record after a refresh, if the state has a cluster without one. */
+  adoptIdentity(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
+    const { lastRevision, lastKubeSystem } = this.options.recorded;
+    const isDoubtful = plan.drifts.length + plan.blockers.length > 0 || this.known.isAdopted === true;
+    if (lastRevision === undefined || lastKubeSystem !== undefined || isDoubtful) return {};
+    return this.identityOf(plan);
+  }
+
+  private identityOf(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
+    const { lastKubeSystem, lastCreatedBySeconds, lastMarks } = this.settleEtcd(plan);
+    return knownFields({ lastKubeSystem, lastCreatedBySeconds, lastMarks });
+  }
+
+  /** A resource for one pod or service records none, because it has no input that could accept a new CA. */
+  private casToRecord(): RecordedState["lastAuthorities"] {
+    const { controlPlane, declares } = this.options;
+    return declares === undefined
+      ? recordCas(controlPlane, this.lastObservations, this.known.lastAuthorities)
+      : undefined;
+  }
+
+  private settleEtcd(plan: Plan): RecordedState {
+    const { etcd } = this.options.controlPlane;
+    const quorum = plan.etcd?.assessment.quorum;
+    if (etcd === undefined || quorum === undefined) return this.known;
+    const known = withDeclaredIdentity(etcd, this.known);
+    const origin = originToRecord(observedViews(this.lastObservations.map(viewOf)), quorum, known);
+    return { ...recordOf(etcd, quorum, known.lastKubeSystem), ...origin };
+  }
+
+  /**
+   * Makes a plan. If the stack has no recorded etcd revision yet, this run adopts an observed revision in its place. That is the revision
+   * of the quorum or, without a quorum, the revision of a single member whose store is not empty.
+   */
+  learnFrom(observations: readonly NodeObservation[], makePlan: () => Plan): Plan {
+    const plan = makePlan();
+    this.followMarks(plan);
+    if (this.known.lastRevision !== undefined || plan.etcd === undefined) return plan;
+    const { quorum } = plan.etcd.assessment;
+    if (quorum !== undefined && this.options.controlPlane.etcd !== undefined) {
+      // Record the cluster now, so that it is still recognized after a repair removes members.
+      this.known = {
+        ...this.identityOf(plan),
+        ...this.known,
+        lastRevision: quorum.revision,
+        lastClusterId: quorum.clusterId,
+        lastPeerUrls: voterUrlsOf(this.options.controlPlane.etcd, quorum),
+      };
+      return plan;
+    }
+    const lastRevision = adoptableRevision(plan.etcd.assessment, observations.map(viewOf));
+    if (lastRevision === undefined) return plan;
+    this.known = { ...this.known, lastRevision };
+    const adopted = makePlan();
+    // Only the first plan has the note that asks the operator to check the adopted revision.
+    const notes = plan.notes.filter(({ kind }) => kind === unrecordedRevisionKind);
+    return { ...adopted, notes: [...adopted.notes, ...notes] };
+  }
+
+  /** One run may replace every member, so it also recognizes the cluster by the members that have joined. */
+  private followMarks({ etcd }: Plan): void {
+    const { lastMarks, lastClusterId } = this.known;
+    const { clusterId, marks } = etcd?.assessment.quorum ?? {};
+    if (lastMarks === undefined || marks === undefined || clusterId !== lastClusterId) return;
+    this.known = { ...this.known, lastMarks: [...new Set([...lastMarks, ...marks])] };
+  }
+}
