@@ -87,7 +87,7 @@ export type RestorePkiAction = Extract<NextAction, { readonly kind: "restore-pki
 /** An action that one command takes. */
 export type CommandAction = Extract<
   NextAction,
-  { readonly kind: "up" | "update-declaration" | "restore" | "restore-pki" }
+  { readonly kind: "up" | "update-declaration" | "retire-node" | "restore" | "restore-pki" }
 >;
 
 /** Returns the arguments of `quorate` that take the action. */
@@ -97,6 +97,8 @@ export function commandWords(action: CommandAction): readonly string[] {
       return ["up"];
     case "update-declaration":
       return ["capture", "--update"];
+    case "retire-node":
+      return ["retire", action.node, ...(action.member === undefined ? [] : ["--peer-url", action.member.peerUrl])];
     case "restore":
       return ["restore", ...restoreOptions(action)];
     case "restore-pki": {

@@ -2,8 +2,9 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
-import ts from "typescript";
+import type ts from "typescript";
 import { commandGroups } from "../../src/cli/command-groups";
+import { evaluate, literalText, placeholder, sourceNodes } from "./advice-source";
 
 const root = path.resolve(__dirname, "../..");
 const known = commandGroups.flatMap(({ commands }) => commands).join("|");
@@ -16,17 +17,14 @@ const forms = [
   new RegExp(`(?<![\`\\w/-])quorate ((?:${known})\\b(?!:)(?: --?[a-z-]+)*)`, "g"),
 ];
 
-/** Returns every string literal of the sources that names Quorate or one of its settings. */
+/** Returns the texts of the source files that name Quorate or one of its settings, with `…` for each interpolated value. */
 export function sourceTexts(): readonly string[] {
-  return filesIn("src", ".ts").flatMap((name) => textsOf(name, /quorate|etcd\.restore/));
+  return sourceNodes().flatMap((node) => literalText(node, interpolated) ?? adviceTexts(node));
 }
 
 /** Returns the sorted commands, without the leading `quorate`. `…` stands for an interpolated value. */
 export function printedCommands(): readonly string[] {
-  const texts = [
-    ...filesIn("src", ".ts").flatMap((name) => textsOf(name, /quorate |commandName\(\)/)),
-    ...filesIn("templates", ".hbs").map(read),
-  ];
+  const texts = [...sourceTexts(), ...filesIn("templates", ".hbs").map(read)];
   return [...new Set(texts.flatMap(commandsIn))].sort();
 }
 
@@ -41,26 +39,13 @@ export function commandsIn(text: string): readonly string[] {
   return found;
 }
 
-/** Returns the string literals of a source file, with `…` for each interpolated value. */
-function textsOf(name: string, wanted: RegExp): readonly string[] {
-  const source = read(name);
-  if (!wanted.test(source)) return [];
-  const texts: string[] = [];
-  const visit = (node: ts.Node): void => {
-    if (ts.isStringLiteral(node) || ts.isNoSubstitutionTemplateLiteral(node)) texts.push(node.text);
-    else if (ts.isTemplateExpression(node))
-      texts.push(
-        node.templateSpans.reduce(
-          (text, { expression, literal }) =>
-            `${text}${expression.getText(file) === "commandName()" ? "quorate" : "…"}${literal.text}`,
-          node.head.text,
-        ),
-      );
-    ts.forEachChild(node, visit);
-  };
-  const file = ts.createSourceFile(name, source, ts.ScriptTarget.Latest);
-  visit(file);
-  return texts;
+/** Returns the wording of a part of advice for a stack. */
+function adviceTexts(node: ts.Node): readonly string[] {
+  return evaluate(node).map(({ advice }) => String(advice).replaceAll(placeholder, "…"));
+}
+
+function interpolated(node: ts.Node): string {
+  return node.getText() === "commandName()" ? "quorate" : (adviceTexts(node)[0] ?? "…");
 }
 
 function filesIn(folder: string, ending: string): readonly string[] {

@@ -2,6 +2,7 @@
 // change on the node, is not enough: its cause may be gone.
 
 import type { Clock } from "../../core/clock";
+import { type Finding, fault } from "../../core/finding";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { Obstacle } from "../../nodes/obstacle";
 import type { Plan } from "../control-plane-plan";
@@ -33,10 +34,12 @@ export class FailFastChecks {
   }
 
   /** Returns the reason to stop waiting, with the next step. */
-  check(step: WaitStep, { obstacles = [] }: Plan): string | undefined {
+  check(step: WaitStep, { obstacles = [] }: Plan): Finding | undefined {
     const { cause } = obstacles.find((obstacle) => defeats(obstacle, step) && this.isConfirmed(obstacle)) ?? {};
     const subject = step.kind === "waitForPod" ? step.pod : subjectOf(step);
-    return cause && `${cause.cause}; stopped waiting for ${subject}. Next: ${cause.nextStep}`;
+    if (cause === undefined) return undefined;
+    const text = `node ${step.node}: ${cause.cause}; stopped waiting for ${subject}. Next: ${cause.nextStep}`;
+    return fault("wait-failed", step.node, text, { variant: variantFor(cause) });
   }
 
   private isConfirmed(obstacle: Obstacle): boolean {
@@ -45,4 +48,13 @@ export class FailFastChecks {
     const nowMs = this.clock.nowMs();
     return nowMs - (this.firstSeenMs.get(keyOf(obstacle)) ?? nowMs) >= confirmAfterSeconds * 1000;
   }
+}
+
+/** Checks whether a failed wait already reports this cause. */
+export function isReportedBy(failures: readonly Finding[], cause: Finding): boolean {
+  return failures.some(({ kind, variant }) => kind === "wait-failed" && variant === variantFor(cause));
+}
+
+function variantFor({ where, kind, about, path, variant }: Finding): string {
+  return [where, kind, about, path, variant].filter(Boolean).join(" ");
 }

@@ -204,9 +204,9 @@ export class Run {
   }
 
   /** Ends a wait that cannot succeed. */
-  giveUpWait(step: WaitStep, obstacle: string): void {
+  giveUpWait(step: WaitStep, failure: Finding): void {
     this.proofs.fail(step);
-    this.giveUpStep(step, fault("wait-failed", step.node, `node ${step.node}: ${obstacle}`));
+    this.giveUpStep(step, failure);
   }
 
   record(step: ChangeStep, outcome: StepOutcome): void {

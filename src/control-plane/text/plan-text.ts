@@ -1,6 +1,6 @@
 // Renders drifts and steps as human-readable lines. A step's commands are rendered from templates in step-command.ts.
 
-import { mentionsFile } from "../../core/finding-text";
+import { writeTitle } from "../../nodes/steps/write-file";
 import type { Drift } from "../control-plane-plan";
 import { driftFinding } from "../plan/report/drift-finding";
 import { type Step, stepKind, type WaitStep } from "../step";
@@ -15,9 +15,8 @@ export function renderDrift(drift: Drift): string {
 /** Renders a step with its reason. A file is named only once. */
 export function renderStepLine(step: Step): string {
   const title = stepKind(step).describe(step);
-  const [, path, problem] = /^(\/\S+) (.*)$/s.exec(step.reason) ?? [];
-  if (path === undefined || !mentionsFile(title, path)) return `${step.node}: ${title} (${step.reason})`;
-  return `${step.node}: ${title.replace(/ \([^()]*\)$/, "")} (it ${problem})`;
+  if (!("problem" in step) || step.problem === undefined) return `${step.node}: ${title} (${step.reason})`;
+  return `${step.node}: ${step.kind === "writeFile" ? writeTitle(step) : title} (it ${step.problem})`;
 }
 
 /** Describes a wait in progress. Leaves out the step's timeout, because every new plan recomputes it from the node's state. */

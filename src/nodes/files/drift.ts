@@ -29,19 +29,23 @@ export function isFileDrift(drift: { readonly kind: string }): drift is FileDrif
 
 /** Describes a drift without the file's values, which may be secret. */
 export function describeFileDrift(drift: FileDrift): string {
-  const { path } = drift;
+  return `${drift.path} ${fileProblem(drift)}`;
+}
+
+/** Returns the description without its subject, such as "is missing". */
+export function fileProblem(drift: FileDrift): string {
   switch (drift.kind) {
     case "file-differs":
-      return `${path} differs from the declaration${drift.reason === undefined ? "" : `: ${drift.reason}`}`;
+      return `differs from the declaration${drift.reason === undefined ? "" : `: ${drift.reason}`}`;
     case "file-missing":
-      return drift.detail === undefined ? `${path} is missing` : `${path} is not a file: ${drift.detail}`;
+      return drift.detail === undefined ? "is missing" : `is not a file: ${drift.detail}`;
     case "file-stray":
-      return `${path} is not declared${drift.readers.length === 0 ? "" : `, but is read by ${drift.readers.join(" and ")}`}`;
+      return `is not declared${drift.readers.length === 0 ? "" : `, but is read by ${drift.readers.join(" and ")}`}`;
     case "file-attributes": {
       const changes = drift.changes.map((change) => `${change.path} ${change.observed} instead of ${change.desired}`);
-      return `${path} has ${changes.join(", and ")}`;
+      return `has ${changes.join(", and ")}`;
     }
     case "file-pending":
-      return `${path} was changed by \`quorate up\`: ${drift.reason}`;
+      return `was changed by \`quorate up\`: ${drift.reason}`;
   }
 }

@@ -11,6 +11,8 @@ import { archiveName } from "../world/manifest-files";
 import type { NodeStepBase } from "./step-kind";
 
 export interface FileStep<Kind extends string = string> extends NodeStepBase {
+  /** `reason` without its subject, if that is the file: "is missing". */
+  readonly problem?: string | undefined;
   readonly kind: Kind;
   readonly path: string;
   /** A service that keeps retrying, and may start by itself once the file is repaired. */

@@ -47,9 +47,7 @@ export const writeFile: NodeStepKind<WriteFileStep, Effect> = {
   disturbs: disturbsFile,
   describe(step) {
     const archived = step.expected.state === "present" ? ` (the old file is archived in ${archiveOf(step)})` : "";
-    if (step.isInterim === true)
-      return `correct etcd's membership settings in ${step.path}; then write its other changes, and restart etcd`;
-    return `write ${step.path}${origin(step.source)}${archived}`;
+    return `${writeTitle(step)}${step.isInterim === true ? "" : archived}`;
   },
   variables(step) {
     const { source, owner, mode } = step;
@@ -137,4 +135,11 @@ function contentOf(world: NodeWorld, { node, source }: WriteFileStep): DiskConte
         }
       );
   }
+}
+
+/** Describes the step without the archive. */
+export function writeTitle(step: WriteFileStep): string {
+  if (step.isInterim === true)
+    return `correct etcd's membership settings in ${step.path}; then write its other changes, and restart etcd`;
+  return `write ${step.path}${origin(step.source)}`;
 }

@@ -13,15 +13,16 @@ export function withoutPreviewed(result: RunResult, preview: RunResult | undefin
   return { ...result, plan: [], findings, blockers: [] };
 }
 
-function refusalKeys({ blockers }: RunResult): readonly string[] {
-  return blockers.map(({ where, message, nextStep }) => keyOf(where, `${message} ${nextStep}`));
+/** Leaves out the texts, because the revisions in them rise between the preview and the update while etcd is in use. */
+function refusalKeys({ blockers }: RunResult): readonly unknown[] {
+  return blockers.map(({ reason, where, risks = [], nextActions = [] }) => [
+    reason,
+    where,
+    risks.map(({ id }) => id),
+    nextActions.map((action) => (action.kind === "edit-declaration" ? action.kind : action)),
+  ]);
 }
 
-function findingKey({ where, cause }: RunResult["findings"][number]): string {
-  return keyOf(where, cause);
-}
-
-/** Ignores revisions, which rise between the preview and the update while etcd is in use. */
-function keyOf(where: string, text: string): string {
-  return `${where} ${text.replaceAll(/(?<=revision )\d+/g, "")}`;
+function findingKey({ kind, where, about, path, variant }: RunResult["findings"][number]): string {
+  return JSON.stringify([kind, where, about, path, variant]);
 }

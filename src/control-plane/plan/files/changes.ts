@@ -4,7 +4,7 @@ import { knownFields } from "../../../core/known-fields";
 import { leaderElectedPods } from "../../../nodes/api/checks";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
-import { describeFileDrift, type FileDrift } from "../../../nodes/files/drift";
+import { describeFileDrift, type FileDrift, fileProblem } from "../../../nodes/files/drift";
 import { diffFile, isMembershipChange } from "../../../nodes/files/formats";
 import { mergeHosts } from "../../../nodes/files/formats/hosts";
 import { isUnitFile, observedFile, readersOf } from "../../../nodes/files/readers";
@@ -36,6 +36,7 @@ export interface FileWrite {
   readonly path: string;
   readonly source?: FileSource;
   readonly reason: string;
+  readonly problem?: string;
   /** True if the readers that work already have this content, so that they need no restart. */
   readonly sparesWorkingReaders?: boolean;
   readonly isInterim?: true;
@@ -69,7 +70,7 @@ export function wantedChanges(
     .map((drift): FileChange => {
       const { node, path, readers } = drift;
       const settings = { ...attributesOf(declaredAt(at, path)), ...sideEffectOf(at, readers) };
-      const step = { kind: "setFileAttributes", node, path, reason: describeFileDrift(drift), ...settings } as const;
+      const step = { kind: "setFileAttributes", node, path, ...reasonOf(drift), ...settings } as const;
       return { path, step, readers, restart: [], atRisk: [] };
     });
   return [...attributes, ...writes.map((write) => changeFor(at, write, sources))];
@@ -105,20 +106,24 @@ function sideEffectOf(at: FileNode, readers: readonly string[]): { readonly wake
   return mayNeedFile && !isWorking(at, member) ? { wakes: "etcd" } : {};
 }
 
+function reasonOf(drift: FileDrift): Pick<FileWrite, "reason" | "problem"> {
+  return { reason: describeFileDrift(drift), problem: fileProblem(drift) };
+}
+
 function writeFor(at: FileNode, drift: FileDrift, sources: ChangeSources): FileWrite | undefined {
   const { node, path } = drift;
-  const reason = describeFileDrift(drift);
+  const why = reasonOf(drift);
   const file = declaredAt(at, path);
-  if (drift.kind === "file-stray") return { path, reason };
+  if (drift.kind === "file-stray") return { path, ...why };
   if (drift.kind === "file-attributes") return undefined;
   if (file?.kind === "shared") {
     const text = mergeHosts(observedFile(at.node, path)?.text ?? "", file.entries);
-    return { path, reason, source: { kind: "text", text }, sparesWorkingReaders: true };
+    return { path, ...why, source: { kind: "text", text }, sparesWorkingReaders: true };
   }
   if (file?.kind !== "configuration" || file.content === undefined) return undefined;
   const correct = (content: string): string =>
     etcdFileContent(at.controlPlane, sources.observations, node, path, content);
-  const write = { path, reason, source: { kind: "text", text: correct(file.content) } } as const;
+  const write = { path, ...why, source: { kind: "text", text: correct(file.content) } } as const;
   if (drift.kind !== "file-differs" || !drift.changes.some(isMembershipChange)) return write;
   // etcd reads these settings only when it starts.
   if (drift.changes.every(isMembershipChange)) return { ...write, sparesWorkingReaders: true };
@@ -130,7 +135,7 @@ function writeFor(at: FileNode, drift: FileDrift, sources: ChangeSources): FileW
   const left = diffFile(path, text, file.content);
   // guard: take-back-to-harmful-setting
   if (restarts && left.kind === "differs" && !left.changes.some(isMembershipChange))
-    return { path, reason, source: { kind: "text", text }, sparesWorkingReaders: true, isInterim: true };
+    return { path, ...why, source: { kind: "text", text }, sparesWorkingReaders: true, isInterim: true };
   return write;
 }
 
@@ -142,7 +147,7 @@ function lacksApiServer(at: FileNode, component: string): boolean {
 
 function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): FileChange {
   const { lastApplied } = sources;
-  const { path, source, reason } = write;
+  const { path, source, reason, problem } = write;
   const file = declaredAt(at, path);
   const readers = file === undefined ? [] : readersOf(file);
   const hasContent = (reader: string): boolean =>
@@ -168,7 +173,7 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
     ...(Object.keys(manifests).length > 0 && { manifests }),
   } as const;
   const needsRecord = restart.length + worked.length > 0 || isUnitFile(path) || earlier !== undefined;
-  const fields = { ...fileStepFields(at, path, readers), reason, ...(needsRecord && { record }) };
+  const fields = { ...fileStepFields(at, path, readers), reason, problem, ...(needsRecord && { record }) };
   const isNewSecret =
     source?.kind === "text" && fields.expected.state !== "present" && mayHoldCredential(path, source.text);
   const step: NodeStep =

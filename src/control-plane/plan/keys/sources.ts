@@ -205,9 +205,9 @@ function checkRollback(file: KeyState, copy: Copy, facts: KeyFacts): NoSource | 
   return undefined;
 }
 
-function restoreCommand(file: KeyState, ...options: readonly string[]): Advice {
+function restoreCommand(file: KeyState, needsPassphrase = false): Advice {
   const moveAside = file.state === "lost" && file.fault === "is missing" ? "" : "move the file aside and ";
-  return advice`${moveAside}run ${quorate("restore-pki", "-n", file.node, "--path", file.path, ...options)}`;
+  return advice`${moveAside}run ${quorate("restore-pki", "-n", file.node, "--path", file.path, ...(needsPassphrase ? ["--passphrase-file", "FILE"] : []))}`;
 }
 
 function fromNewerBackup(file: KeyState): Advice {
@@ -226,7 +226,7 @@ function noCopy(file: KeyState, { controlPlane, history }: KeyFacts): NoSource {
     const condition = "if the key was not rotated after the newest backup";
     return {
       why,
-      nextStep: advice`${condition}, ${restoreCommand(file, "--passphrase-file", "FILE")}, then run ${quorate("up")}`,
+      nextStep: advice`${condition}, ${restoreCommand(file, true)}, then run ${quorate("up")}`,
       isInBackup: true,
     };
   }
