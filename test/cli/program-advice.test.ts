@@ -3,7 +3,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { textForProgram } from "../../src/core/program-advice";
 import { choicesAsTypeScript } from "../../src/core/settings-text";
 import { expectExit } from "../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
@@ -78,18 +77,5 @@ describe("advice for a hand-written program", function () {
   it("takes the first choice if all are pasted", () => {
     const choices = ["new", "old"].map((name) => ({ title: name, settings: { restore: { name }, accept: undefined } }));
     expect(new Function(`return {\n${choicesAsTypeScript(choices)}\n}`)()).to.deep.equal({ restore: { name: "new" } });
-  });
-
-  it("translates config keys, and no other name", () => {
-    const texts = [
-      `quorate config set quorate:etcd '{"runner":{"kind":"static-pod"}}'`,
-      "run `quorate config set --path quorate:etcd.acceptCluster 12e4@1`",
-      "set `quorate:certificates: {}` or quorate:nodes.cp-0.access, then run `quorate up` on quorate:index:ControlPlane",
-    ];
-    expect(texts.map(textForProgram)).to.deep.equal([
-      'set the input `etcd: {"runner":{"kind":"static-pod"}}`',
-      'set the input `etcd.acceptCluster: "12e4@1"`',
-      "set the input `certificates: {}` or the input `nodes.cp-0.access`, then run `quorate up` on quorate:index:ControlPlane",
-    ]);
   });
 });

@@ -1,8 +1,8 @@
 // Joins sub-plans into one chain, which is an ordered list of etcd steps. Each sub-plan is checked against the voters that will be
 // available after the earlier sub-plans have run. A sub-plan that would break the quorum is refused.
 
+import { advice, commandFor } from "../../core/advice";
 import { majorityOf } from "../../core/majority";
-import { retireCommand } from "../change-members";
 import type { EtcdBlocker } from "../etcd-plan";
 import type { QuorumPlanning } from "../planning";
 import type { EtcdStep } from "../steps";
@@ -48,9 +48,8 @@ function refuseLoss(
   if (kind === "etcdAddMember") {
     const added = settings.find(({ name }) => name === subject)?.node ?? subject;
     const message = `cannot add ${subject}: etcd ${quorum.version} does not support learners, so until the new member starts, ${counts}`;
-    const nextStep = `upgrade etcd to 3.4 first; to keep the smaller cluster until then, run \`${retireCommand([added])}\``;
-    const nextActions = [{ kind: "retire-node", node: added }] as const;
-    return { ...blocker("etcd-growth-needs-learners", subject, message, nextStep), nextActions };
+    const nextStep = advice`upgrade etcd to 3.4 first; to keep the smaller cluster until then, run ${commandFor({ kind: "retire-node", node: added })}`;
+    return blocker("etcd-growth-needs-learners", subject, message, nextStep);
   }
   return blocker(
     "etcd-quorum-would-be-lost",

@@ -1,7 +1,7 @@
 // Refuses every downgrade of etcd. Also refuses to revert a live image or flag (a reversal), or to switch etcd's directory,
 // without consent.
 
-import { advice, commandFor, doing } from "../../../core/advice";
+import { advice, commandFor, doing, quorate } from "../../../core/advice";
 import { Consents } from "../../../core/consent";
 import { type Finding, note } from "../../../core/finding";
 import { knownFields } from "../../../core/known-fields";
@@ -23,7 +23,7 @@ export interface HeldManifest {
   readonly change?: LiveChange;
 }
 
-const update = "run `quorate capture --update`";
+const update = advice`run ${commandFor({ kind: "update-declaration" })}`;
 
 export function refuseReversals(reversals: readonly Reversal[], comparison: Comparison): readonly HeldManifest[] {
   const downgrades = comparison.places.flatMap((place) => refuseDowngrade(place, reversals, comparison) ?? []);
@@ -119,7 +119,6 @@ function refuseDowngrade(
     where: node,
     message: `node ${node}: refusing to write or start the declared ${place.pod} manifest: ${why}${image}`,
     nextStep: change === undefined ? `declare an etcd ${minorText(data)} image` : update,
-    nextActions: [{ kind: change === undefined ? "investigate" : "update-declaration" }],
   };
   return { place, blocker, ...knownFields({ change }) };
 }
@@ -154,7 +153,7 @@ export function refuseOldBinaries({ observations, places }: Comparison): Readonl
       reason: "etcd-downgrade",
       where: node,
       message: `node ${node}: refusing to start or replace the etcd member: the installed ${why}`,
-      nextStep: `install the cluster's etcd version on ${node}, then run \`quorate up\``,
+      nextStep: advice`install the cluster's etcd version on ${node}, then run ${quorate("up")}`,
       nextActions: [{ kind: "fix-node", node, problem: "tools" }],
     };
   }

@@ -73,7 +73,7 @@ export function refuseMemberSettings(at: FileNode, wanted: readonly FileChange[]
     reason: "file-not-loadable",
     where,
     message: `node ${where}: not changing ${path}: ${problem.detail}`,
-    nextStep: `${nextStep}; if the change is intended, ${problem.intent}`,
+    nextStep: advice`${nextStep}; if the change is intended, ${problem.intent}`,
     nextActions: [{ kind: "update-declaration" }],
   };
 }

@@ -1,6 +1,6 @@
 // The reasons not to change a file.
 
-import { advice, commandFor, doing, quorate } from "../../../core/advice";
+import { type Advice, advice, commandFor, configKey, doing, quorate } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
 import { findMovedData } from "../../../etcd/plan/assess/moved-data";
@@ -19,7 +19,7 @@ export function unreadBlockers({ node, declared }: Pick<FileNode, "node" | "decl
     where: node.node,
     section: "files",
     message: `node ${node.node}: could not read ${what}`,
-    nextStep: `fix the error above on ${node.node}, then run \`quorate preview\` again`,
+    nextStep: advice`fix the error above on ${node.node}, then run ${quorate("preview")} again`,
   }));
 }
 
@@ -31,12 +31,12 @@ export function packageBlockers(at: FileNode, drifts: readonly FileDrift[]): rea
       const isAltered = file !== undefined && isAlteredProgram(at.node, drift.path, file);
       const act = drift.kind === "file-missing" ? "removed" : isAltered ? "changed" : undefined;
       const ifDeliberate =
-        act === undefined ? "" : `; if the file was ${act} on purpose, run \`quorate capture --update\``;
+        act === undefined ? "" : advice`; if the file was ${act} on purpose, run ${quorate("capture", "--update")}`;
       return {
         reason: "file-not-restorable",
         where: drift.node,
         message: `node ${drift.node}: ${describeFileDrift(drift)}, and the project has no copy of it`,
-        nextStep: `reinstall the package that has ${drift.path}, then run \`quorate up\`${ifDeliberate}`,
+        nextStep: advice`reinstall the package that has ${drift.path}, then run ${quorate("up")}${ifDeliberate}`,
         nextActions: [
           { kind: "fix-node", node: drift.node, problem: "tools" },
           ...(act === undefined ? [] : [{ kind: "update-declaration" } as const]),
@@ -110,7 +110,7 @@ export function refuseUnloadable(
   isRepaired: (path: string) => boolean,
 ): Blocker | undefined {
   const where = at.node.node;
-  const refuse = (why: string, nextStep: string): Blocker => ({
+  const refuse = (why: string, nextStep: Advice): Blocker => ({
     reason: "file-not-loadable",
     where,
     message: `node ${where}: not changing ${path}: ${why}`,
@@ -119,30 +119,33 @@ export function refuseUnloadable(
   });
   const mode = step.kind === "setFileAttributes" && declaredAt(at, path)?.kind === "packaged" ? step.mode : undefined;
   if (isProgram(path) && mode !== undefined && !/[1357]/.test(mode.slice(1)))
-    return refuse(`the program could not start with mode ${mode}`, "correct the declared mode, then run `quorate up`");
+    return refuse(
+      `the program could not start with mode ${mode}`,
+      advice`correct the declared mode, then run ${quorate("up")}`,
+    );
   const moved = restart.some((reader) => reader === memberOf(at)) ? movedDataOf(at) : undefined;
   if (moved !== undefined)
     return refuse(
       `etcd keeps its data in ${moved}, and could start with older data in the declared directory`,
-      `if the data was moved on purpose, set etcd.members.${where}.dataDirectory: ${moved} and run \`quorate capture --update\`; otherwise correct the data directory on the node, and restart etcd`,
+      advice`if the data was moved on purpose, set etcd.members.${where}.dataDirectory: ${moved} and run ${quorate("capture", "--update")}; otherwise correct the data directory on the node, and restart etcd`,
     );
   for (const reader of restart) {
     if (!isInstalled(at, reader))
       return refuse(
         `its reader ${reader} is neither declared nor found on the node`,
-        "correct the file's `services` or `pods`, then run `quorate up`",
+        advice`correct the file's \`services\` or \`pods\`, then run ${quorate("up")}`,
       );
     if (readerStart(at.node, reader) === undefined) continue;
     if (reader === "etcd" && memberOf(at) === undefined)
       return refuse(
         "etcd must restart to load it, and its quorum cannot be checked",
-        "declare `quorate:etcd`, then run `quorate up`",
+        advice`declare ${configKey("etcd")}, then run ${quorate("up")}`,
       );
     const lost = isWorking(at, reader) ? lostFilesOf(at, reader).find((other) => !isRepaired(other)) : undefined;
     if (lost !== undefined)
       return refuse(
         `${reader} must restart to load it, and may not start without ${lost}`,
-        `put ${lost} back, then run \`quorate up\``,
+        advice`put ${lost} back, then run ${quorate("up")}`,
       );
   }
   return undefined;
@@ -163,7 +166,7 @@ export function refuseWithoutKeys(
     reason: "file-not-loadable",
     where,
     message: `node ${where}: not changing ${path}: that could restart the API server, and ${keys} is not as declared`,
-    nextStep: `follow the next step for ${keys}, then run \`quorate up\``,
+    nextStep: advice`follow the next step for ${keys}, then run ${quorate("up")}`,
     nextActions: [{ kind: "retry" }],
   };
 }

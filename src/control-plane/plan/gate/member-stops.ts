@@ -1,6 +1,7 @@
 // Finds the file and service repairs that would stop etcd on the repaired node. Most repairs would not: containers survive a restart of
 // the kubelet, containerd or CRI-O, and a restarted kubelet adopts them if their manifest has not changed.
 
+import { advice, quorate } from "../../../core/advice";
 import type { Hazard } from "../../../core/gate";
 import { mayRun } from "../../../etcd/observation";
 import { type EtcdRunner, etcdRunnerKinds, podNameOf } from "../../../etcd/runners";
@@ -68,9 +69,9 @@ function quorumBlockers({ etcd, plan, observations }: EtcdGuard, node: string): 
     : `the member on ${node} is needed for quorum`;
   const nextStep =
     isUncounted || isVoteNeeded(assessment, node)
-      ? "bring the other members back first, then run `quorate up` again"
+      ? advice`bring the other members back first, then run ${quorate("up")} again`
       : `etcd on ${stopping.filter((other) => other !== node).join(", ")} may restart, because its manifest has changed or has a copy: ` +
-        "move any copy out of the manifest directory on one node, wait until that member is healthy, then run `quorate up` again";
+        advice`move any copy out of the manifest directory on one node, wait until that member is healthy, then run ${quorate("up")} again`;
   return [{ reason: "etcd-quorum-would-be-lost", where: node, message, nextStep }];
 }
 

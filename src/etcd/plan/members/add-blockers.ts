@@ -2,10 +2,9 @@
 // learner exists. Both conditions are checked before the old member is removed.
 // Source: etcd server/etcdserver/server.go mayAddMember, isConnectedFullySince.
 
+import { advice, commandFor, quorate } from "../../../core/advice";
 import type { NextAction } from "../../../core/next-action";
-import { quoteWord } from "../../../core/quote";
 import type { AssessedMember } from "../../assessment";
-import { retireCommand } from "../../change-members";
 import { isMemberName, isMemberUrl } from "../../declared-fields";
 import type { EtcdBlocker } from "../../etcd-plan";
 import type { EtcdMember } from "../../observation";
@@ -49,7 +48,7 @@ export function unresponsiveVoterBlocker(
   const message = `${cannotJoinYet(member)}: etcd rejects new members while an existing member is not responding: ${states}`;
   const mayBeGone = silent.some(({ state }) => state !== "timed-out" && state !== "start-failed");
   const nextStep = mayBeGone
-    ? `bring ${nodes.join(", ")} back first; if permanently lost, run \`${retireCommand(nodes)}\``
+    ? advice`bring ${nodes.join(", ")} back first; if permanently lost, run ${quorate("retire", ...nodes)}`
     : `follow the next step for ${nodes.join(", ")} first`;
   // A reachable member has its own blocker, which says what to fix.
   return {
@@ -80,10 +79,8 @@ export function strayAdvice(planning: Planning, stray: EtcdMember): Pick<EtcdBlo
       nextStep: `${keep}; to remove the member instead, run \`etcdctl member remove ${stray.id}\``,
       nextActions: [{ kind: "investigate" }],
     };
-  return {
-    nextStep: `${keep}; to remove the member instead, run \`${retireCommand([name])} --peer-url ${quoteWord(peerUrl)}\``,
-    nextActions: [{ kind: "retire-node", node: name, member: { name, peerUrl } }],
-  };
+  const retire = commandFor({ kind: "retire-node", node: name, member: { name, peerUrl } });
+  return { nextStep: advice`${keep}; to remove the member instead, run ${retire}` };
 }
 
 function cannotJoinYet({ node, entry }: AssessedMember): string {

@@ -1,6 +1,6 @@
 // Collects all blockers for restoring a lost cluster, so that they are reported together.
 
-import { isSameAdvice } from "../../../core/advice";
+import { advice, bareKey, isSameAdvice, quorate } from "../../../core/advice";
 import { observedViews } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { isSameId } from "../../member-id";
@@ -80,7 +80,11 @@ function nodeBlocker(planning: Planning, node: string): EtcdBlocker | undefined 
     `cannot restore the cluster until etcd on ${node} can be stopped and its data archived: ${why}`,
     member?.state === "unreachable"
       ? adviseBringBack(planning, [node])
-      : adviseRetry(`find out why ${node} could not be observed, then run \`quorate preview\``, node, "performance"),
+      : adviseRetry(
+          advice`find out why ${node} could not be observed, then run ${quorate("preview")}`,
+          node,
+          "performance",
+        ),
   );
 }
 
@@ -95,7 +99,7 @@ function snapshotBlocker(planning: Planning, node: string): EtcdBlocker | undefi
     node,
     `cannot restore the cluster: could not list ${snapshotDirectory} on ${node}: ${snapshots.message}`,
     adviseRetry(
-      `find out why ${node} cannot read that directory in time, then run \`quorate preview\``,
+      advice`find out why ${node} cannot read that directory in time, then run ${quorate("preview")}`,
       node,
       "performance",
     ),
@@ -146,7 +150,7 @@ function writerBlockers(planning: Planning, node: string): readonly EtcdBlocker[
         "etcd-node-unready",
         node,
         `cannot stop ${name} on ${node} for the restore: it runs as the systemd unit ${unit}, not as a static pod`,
-        `set etcd.writers: [{ kind: service, manager: systemd, name: ${unit} }], and add ${unit} to quorate:services so that it is started again`,
+        advice`set etcd.writers: [{ kind: service, manager: systemd, name: ${unit} }], and add ${unit} to ${bareKey("services")} so that it is started again`,
       ),
     );
 }
@@ -165,8 +169,7 @@ function hasLeaderBlocker(planning: Planning, goal: RestoreGoal, node: string): 
   // A rollback stops a cluster that has a quorum. Its last member reports a leader until the election timeout.
   const { etcd: declared, views, history } = planning.input;
   if (replacedClusters(declared, observedViews(views), history).includes(status.clusterId)) return undefined;
-  const text =
-    "make sure that etcdctl can read on that node (set a user and password if authentication is enabled, or a longer timeout if it is slow), then run `quorate preview`";
+  const text = advice`make sure that etcdctl can read on that node (set a user and password if authentication is enabled, or a longer timeout if it is slow), then run ${quorate("preview")}`;
   return advisedBlocker(
     "etcd-restore-source",
     node,
