@@ -1,9 +1,9 @@
 // A blocker is a reason to refuse a change. All planners use this type.
 
 import type { Advice } from "./advice";
+import type { Snippet } from "./advice/parts";
 import type { NamedRisk } from "./consent/risk";
 import type { NextAction } from "./next-action";
-import { choicesAsYaml, type SettingsChoice } from "./settings-text";
 
 /** A refused change, with the reason and the smallest safe next step. `Reason` is the feature's set of stable codes. */
 export interface Blocker<Reason extends string = string> {
@@ -15,33 +15,12 @@ export interface Blocker<Reason extends string = string> {
   readonly message: string;
   /** The smallest safe action that the operator can take. */
   readonly nextStep: Advice;
-  /** Set if `nextStep` ends with lines to paste. Contains the instruction and those lines separately. See `stepWithSnippet`. */
+  /** Set by `worded` if `nextStep` ends with lines to paste. Contains the instruction and those lines separately. */
   readonly snippet?: Snippet | undefined;
   /** The next step as data, in order of preference. Later actions are fallbacks. */
   readonly nextActions?: readonly NextAction[] | undefined;
   /** The risks that the operator must accept to lift the refusal. Absent if no consent lifts it. */
   readonly risks?: readonly NamedRisk[] | undefined;
-}
-
-interface Snippet {
-  readonly instruction: string;
-  readonly language: "yaml" | "ts" | "sh";
-  readonly lines: string;
-  /** Set if the lines are settings. */
-  readonly choices?: readonly SettingsChoice[];
-}
-
-/** Returns a next step that ends with lines to paste. A runbook prints them as a code block. */
-export function stepWithSnippet(snippet: Snippet): Pick<Blocker, "nextStep" | "snippet"> {
-  return { nextStep: `${snippet.instruction}\n${snippet.lines}`, snippet };
-}
-
-/** Returns a next step that ends with settings to paste into the stack config file. */
-export function stepWithSettings(
-  instruction: string,
-  choices: readonly SettingsChoice[],
-): Pick<Blocker, "nextStep" | "snippet"> {
-  return stepWithSnippet({ instruction, language: "yaml", lines: choicesAsYaml(choices), choices });
 }
 
 /** The general explanation of a code, printed by `quorate explain CODE`. Each field consists of full sentences. */

@@ -1,7 +1,6 @@
 // A blocker's next step as data, for scripts and for the simulated operator.
 
 import { z } from "zod";
-import { quoteWord } from "./quote";
 
 const node = z.string().describe("The name of the node.");
 
@@ -107,11 +106,6 @@ export function commandWords(action: CommandAction): readonly string[] {
       return ["restore-pki", ...replace, "-n", node, ...paths.flatMap((path) => ["--path", path])];
     }
   }
-}
-
-/** Returns the command that takes the action, in backticks. */
-export function restoreCommand(action: RestoreAction): string {
-  return `\`quorate ${commandWords(action).map(quoteWord).join(" ")}\``;
 }
 
 function restoreOptions(action: RestoreAction): readonly string[] {

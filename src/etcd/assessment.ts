@@ -231,6 +231,8 @@ export type EtcdUnknownReason =
 export type EtcdClusterState = {
   /** A one-sentence summary for the operator. */
   readonly summary: string;
+  /** The summary without its reasons, if it has any. */
+  readonly headline?: string;
   readonly evidence: readonly EtcdEvidence[];
 } & (
   | { readonly kind: "healthy" | "minority-lost" | "full" | "forked" | "corrupt" | "certificates" | "tool-failure" }

@@ -31,11 +31,6 @@ export interface NewNode {
   readonly otherHosts?: readonly string[];
 }
 
-/** Returns the command that retires these declared nodes. */
-export function retireCommand(nodes: readonly string[]): string {
-  return `quorate retire ${nodes.map(quoteWord).join(" ")}`;
-}
-
 /**
  * Moves a node's member from `members` to `retired`. Also drops a `restore` that names this node, because it could no longer run.
  * @throws RecoveryError "input" for an unknown node and for the last member.

@@ -129,7 +129,9 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
       .describe("Instances whose agents were not queried, or nodes on which shell access is denied."),
     skipped: z.array(skippedSchema).readonly().optional().describe("Instances that an operator stopped or ignored."),
     /** The health of the etcd cluster as a whole. */
-    whole: z.object({ name: z.string(), health: healthSchema, why: z.string() }).optional(),
+    whole: z
+      .object({ name: z.string(), health: healthSchema, why: z.string(), headline: z.string().optional() })
+      .optional(),
   }),
   z.object({
     kind: z.literal("step-started"),

@@ -15,6 +15,7 @@ const partSchema = z.object({
   name: z.string(),
   health: healthSchema.describe("partial: a component is not running, or the node differs from the declaration."),
   detail: z.string().describe("A short description of the problem. Empty if there is none."),
+  headline: z.string().optional().describe("For the etcd cluster: `detail` without its reasons."),
   isUnobserved: z
     .boolean()
     .optional()

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { renderDirectorRunbook } from "../../src/bosh/text/runbook";
 import type { Plan } from "../../src/control-plane/control-plane-plan";
 import { renderRunbook } from "../../src/control-plane/text/runbook";
-import { stepWithSnippet } from "../../src/core/blocker";
+import { advice, scriptBelow, worded } from "../../src/core/advice";
 import { fault } from "../../src/core/finding";
 import { quoteMarkdown } from "../../src/core/markdown";
 import { maskSecrets, type PlainProperties } from "../../src/runs/state/property-value";
@@ -67,10 +67,7 @@ describe("a runbook", () => {
           mode: "0600",
         },
       ],
-      blockers: [
-        blocker,
-        { ...blocker, ...stepWithSnippet({ instruction: "paste:", language: "yaml", lines: `a: b\n\`\`\`\n${name}` }) },
-      ],
+      blockers: [blocker, worded({ ...blocker, nextStep: advice`paste:${scriptBelow(`a: b\n\`\`\`\n${name}`)}` })],
       problems: [fault("pod-failing", name, name, { about: name })],
       notes: [],
     };

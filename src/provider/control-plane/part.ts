@@ -5,6 +5,7 @@ import { withRetiredNodes } from "../../control-plane/change-members";
 import { isSettled, type Plan } from "../../control-plane/control-plane-plan";
 import { planWithApiChecks, withApiChecks } from "../../control-plane/converge/api-checks";
 import { withDiagnostics } from "../../control-plane/converge/diagnostics";
+import { isReportedBy } from "../../control-plane/converge/fail-fast";
 import { diagnoseFailure, diagnosePlan, observeCauses } from "../../control-plane/converge/plan-causes";
 import { converge, observeAll, observeSkippingHashes } from "../../control-plane/converge/round";
 import { withEachWaitOnce } from "../../control-plane/converge/wait-events";
@@ -265,7 +266,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         if (plan.etcd !== undefined && result.applied.some(isEtcdStep))
           await context.log("info", renderEndpoints(plan.etcd.assessment, observations));
         const causes = allWorded(await diagnoseFailure(controlPlane, nodes, result), context.audience);
-        const untold = causes.filter(({ cause }) => !result.failures.some((failure) => failure.includes(cause)));
+        const untold = causes.filter((cause) => !isReportedBy(result.failureFindings, cause));
         const outcome = repairOutcome(result, { reasons: reasonsOf(plan), unresolved: unresolvedOf(plan) });
         record?.add({ ...planEntry(plan, secrets, record.order, causes), ...outcome });
         // Without a record, the Pulumi CLI prints the reasons last.

@@ -173,8 +173,10 @@ function clusterHistory(run: ResourceRun): RunOutcome["clusters"] {
   const states = recordedObservations(run).flatMap(({ whole }) => whole ?? []);
   const last = states.at(-1);
   if (last === undefined) return [];
-  const { name, health, why } = last;
-  return [{ name, now: { health, detail: why }, past: states.map((state) => state.health) }];
+  const { name, health, why, headline } = last;
+  return [
+    { name, now: { health, detail: why, ...(headline && { headline }) }, past: states.map((state) => state.health) },
+  ];
 }
 
 /** Returns the reasons why a repair stopped, except for failures that a step already reports. */

@@ -53,7 +53,7 @@ export function renderResultBody(result: RunResult, screen: Screen = {}): readon
   const isListed = ({ where, cause }: StoredFinding): boolean =>
     blockers.length > 0 && findings.some((root) => root.where === where && root.explains?.includes(cause) === true);
   const others = findings.filter((finding) => !causes.includes(finding) && !isListed(finding));
-  const states = clusters.map((cluster) => ({ ...cluster, detail: clusterDetail(cluster.detail, blockers) }));
+  const states = clusters.map((cluster) => ({ ...cluster, detail: clusterDetail(cluster, blockers) }));
   return sections(
     [
       ...renderParts(nodes, hasFailed, screen),

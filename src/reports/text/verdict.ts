@@ -281,7 +281,7 @@ function refusalClauses({ blockers }: RunOutcome): readonly string[] {
 
 function clusterClauses({ clusters, steps, blockers }: RunOutcome): readonly string[] {
   return clusters.flatMap(({ name, now, past }) => {
-    if (now.health === "down" || now.health === "unknown") return [`${name}: ${clusterDetail(now.detail, blockers)}`];
+    if (now.health === "down" || now.health === "unknown") return [`${name}: ${clusterDetail(now, blockers)}`];
     if (steps.length === 0) return now.health === "up" ? [] : [`${name} has quorum`];
     if (past.includes("down")) return [`${name} regained quorum`];
     // With a gap in the observations, it is unknown whether quorum was kept or regained.

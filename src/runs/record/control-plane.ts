@@ -94,7 +94,7 @@ function etcdHealth({ etcd }: Plan, isUnobserved: boolean): Extract<NewEntry, { 
   // A certificate problem leaves the cluster serving if it affects only a minority of the members.
   const isServing = clusterState.kind === "certificates" && quorum !== undefined;
   const health = clusterHealth[isServing ? "minority-lost" : clusterState.kind];
-  return { name: "etcd", health, why: clusterState.summary };
+  return { name: "etcd", health, why: clusterState.summary, ...knownFields({ headline: clusterState.headline }) };
 }
 
 /** Returns the earliest expiry time of a node's certificates and CAs, if they were observed. */

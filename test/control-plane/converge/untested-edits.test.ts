@@ -3,7 +3,6 @@
 import { createHash } from "node:crypto";
 import { expect } from "chai";
 import { planOnce } from "../../../src/control-plane/plan/planner";
-import { textForProgram } from "../../../src/core/program-advice";
 import { observeNode } from "../../../src/simulator";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
 import { expectWording } from "../../wording";
@@ -48,7 +47,7 @@ describe("an edit that no check of up can test", function () {
     expect([[...new Set(steps.map(({ node }) => node))], blockers]).to.deep.equal([["cp-0"], []]);
     const { message, nextStep } = await expectStop(cluster);
     const { cause, nextStep: noted } = notes.find(({ kind }) => kind === "file-change-untested");
-    expectWording([cause, noted, message, nextStep, textForProgram(nextStep)]);
+    expectWording([cause, noted, message, nextStep]);
     expect(nodesWith(cluster)).to.deep.equal(["cp-0"]);
     cluster.onlyNodes = ["cp-1", "cp-2"];
     expect(cluster.preview().accepted.map(({ kind, where, by }) => [kind, where, by])).to.deep.equal(

@@ -1,6 +1,7 @@
 // A simulated cluster and its operator. The declaration and the recorded state change from one `up` to the next.
 
 import { expect } from "chai";
+import { actionsOf } from "../../../src/core/advice";
 import type { NextAction } from "../../../src/core/next-action";
 import type { EtcdHistory } from "../../../src/etcd/assessment";
 import { retireMember } from "../../../src/etcd/change-members";
@@ -106,7 +107,7 @@ export class Site {
     for (let round = 0; round < 8; round += 1) {
       const plan = this.up();
       if (plan.assessment.clusterState.kind === "healthy") return plan;
-      const actions = plan.blockers.flatMap(({ nextActions = [] }) => nextActions);
+      const actions = plan.blockers.flatMap((blocker) => actionsOf(blocker));
       this.follow(
         actions.find(({ kind }) => kind !== "bring-back"),
         plan,

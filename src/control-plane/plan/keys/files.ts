@@ -2,7 +2,7 @@
 
 import { idsOf } from "../../../certificates/key-material";
 import { type CertificatesObservation, type ObservedCa, sharesFingerprint } from "../../../certificates/observation";
-import { acceptRisks, advice, commandFor } from "../../../core/advice";
+import { acceptRisks, advice, commandFor, quorate } from "../../../core/advice";
 import { nameRisk, type Risk } from "../../../core/consent/risk";
 import type { NextAction } from "../../../core/next-action";
 import type { NodeDrift } from "../../../nodes/drift";
@@ -85,8 +85,7 @@ function unverifiedPlan(file: KeyState): Partial<KeyPlan> {
     reason: "key-file-changed",
     where: file.node,
     message: `node ${file.node}: ${file.path} ${fault}`,
-    nextStep: "run `quorate capture --update`, which adopts the file or says what is missing",
-    nextActions: [{ kind: "update-declaration" }],
+    nextStep: advice`run ${commandFor({ kind: "update-declaration" })}, which adopts the file or says what is missing`,
   };
   return { drifts: [driftOf(file, fault)], blockers: [blocker] };
 }
@@ -123,7 +122,7 @@ function unknownBlockers({ node, path }: KeyState, { observations }: KeyFacts): 
       where: node,
       section: "certificates",
       message: `node ${node}: could not check ${path}`,
-      nextStep: `make sure that openssl is installed on ${node} and can read the file, then run \`quorate preview\` again`,
+      nextStep: advice`make sure that openssl is installed on ${node} and can read the file, then run ${quorate("preview")} again`,
     },
   ];
 }

@@ -156,7 +156,7 @@ export function planUndo(
   );
   const steps = allowed.steps.map((step): Step => {
     if (isFileChange(step) && "path" in step && isAmong(unwritten, step))
-      return { ...step, reason: "reverting it to its earlier state", problem: undefined };
+      return { ...step, reason: "reverting it to its earlier state", ...("problem" in step && { problem: undefined }) };
     if (step.kind !== "writeManifest" || step.takesBack) return step;
     const text = manifests.find(({ node, pod }) => step.node === node && step.pod === pod)?.text;
     return { ...step, ...knownFields({ text }), reason: `reverting ${step.pod} to its earlier manifest` };

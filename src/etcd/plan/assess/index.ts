@@ -184,7 +184,11 @@ function judgeDoubtful(
 ): EtcdClusterState {
   const { reason, text, nodes } = finding;
   const evidence: readonly EtcdEvidence[] = [{ node: nodes[0], text }, ...evidenceOf(members)];
-  const forked = (what: string) => ({ kind: "forked" as const, summary: `${list(nodes)} ${what}: ${text}`, evidence });
+  const described = (what: string) => ({
+    headline: `${list(nodes)} ${what}`,
+    summary: `${list(nodes)} ${what}: ${text}`,
+  });
+  const forked = (what: string) => ({ kind: "forked" as const, ...described(what), evidence });
   const verb = nodes.length === 1 ? "serves" : "serve";
   if (reason === "emptied") return forked(`${verb} a new cluster, because etcd was emptied or replaced`);
   if (reason === "other-cluster") return forked(`${verb} a different cluster`);
@@ -196,8 +200,7 @@ function judgeDoubtful(
   const isMinority = !finding.listsMajority || members.length === 1;
   if (isAllSeen && isMinority && (reason === "revision-went-back" || reason === "too-few-declared-members"))
     return forked(`${verb} a cluster that cannot be verified as the original`);
-  const summary = `${list(nodes)} ${verb} a cluster that may not be the declared one: ${text}`;
-  return { kind: "unknown", summary, reason, evidence };
+  return { kind: "unknown", ...described(`${verb} a cluster that may not be the declared one`), reason, evidence };
 }
 
 function evidenceOf(members: readonly AssessedMember[]): readonly EtcdEvidence[] {

@@ -94,7 +94,16 @@ export function judgeLostQuorum(
     return `only ${wholeNodes.length} declared ${remaining}${others === "" ? "" : `; undeclared voters in the member list: ${others}`}`;
   };
   const summary = `no quorum: ${countText(needed, "voter is", "voters are")} needed; ${describeRest()}${isConfirmed ? "" : "; the unreachable nodes may still have a quorum"}`;
-  return { kind: "quorum-lost", summary, evidence, isConfirmed, canBeStarted, votesNeeded: needed, wholeNodes };
+  return {
+    kind: "quorum-lost",
+    headline: "no quorum",
+    summary,
+    evidence,
+    isConfirmed,
+    canBeStarted,
+    votesNeeded: needed,
+    wholeNodes,
+  };
 }
 
 /** Checks whether this node's member could vote. Learners, new machines and removed members cannot. */

@@ -1,6 +1,6 @@
 // Collects all blockers for restoring a lost cluster, so that they are reported together.
 
-import { advice, bareKey, isSameAdvice, quorate } from "../../../core/advice";
+import { advice, inProgram, isSameAdvice, quorate, stackKey } from "../../../core/advice";
 import { observedViews } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { isSameId } from "../../member-id";
@@ -64,7 +64,7 @@ function affectedNodes(planning: Planning, goal: RestoreGoal): readonly string[]
     .filter((node) => goal.nodes.includes(node) || !newNodes.includes(node));
 }
 
-function adviseRetry(text: string, node: string, problem: "performance" | "tools"): Advice {
+function adviseRetry(text: Advice["text"], node: string, problem: "performance" | "tools"): Advice {
   return { text, actions: [{ kind: "fix-node", node, problem }, { kind: "retry" }] };
 }
 
@@ -145,12 +145,12 @@ function ownerBlocker(planning: Planning, node: string): EtcdBlocker | undefined
 function writerBlockers(planning: Planning, node: string): readonly EtcdBlocker[] {
   return (etcdOf(planning, node)?.writers ?? [])
     .filter(({ unit }) => unit !== undefined)
-    .map(({ name, unit }) =>
+    .map(({ name, unit = name }) =>
       blocker(
         "etcd-node-unready",
         node,
         `cannot stop ${name} on ${node} for the restore: it runs as the systemd unit ${unit}, not as a static pod`,
-        advice`set etcd.writers: [{ kind: service, manager: systemd, name: ${unit} }], and add ${unit} to ${bareKey("services")} so that it is started again`,
+        advice`set etcd.writers: [{ kind: service, manager: systemd, name: ${unit} }], and add ${unit} to ${inProgram("the node's `services`", stackKey("services"))} so that it is started again`,
       ),
     );
 }
