@@ -46,6 +46,10 @@ export const storageFields = {
         writtenAtSeconds: z.number(),
         clusterId: z.string(),
         createdAtSeconds,
+        isNewer: z
+          .boolean()
+          .optional()
+          .describe("True if this member's log goes on there. Searched only if its definition is lost."),
         isNamed: z.boolean().optional().describe("True if etcd's manifest or unit names it."),
       }),
     )

@@ -108,7 +108,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       ...parseDirectoryAge(records),
       isLogPurged: valuesOf(records, "wal-purged").length > 0 || undefined,
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
-      others: parseOtherData(records),
+      others: parseOtherData(records, identity),
       emptyPaths: textsAt("no-data").length === 0 ? undefined : [...textsAt("no-data")],
       identity,
       // Absent when the tool could not read the database.
@@ -151,12 +151,13 @@ function positive(digits = ""): number | undefined {
 }
 
 /** Parses the output of templates/etcd/parts/other-data.hbs. */
-function parseOtherData(records: readonly ProbeRecord[]): EtcdData["others"] {
-  const named = valuesOf(records, "named-data").map(([path = ""]) => decodeText(path));
+function parseOtherData(records: readonly ProbeRecord[], own: EtcdData["identity"]): EtcdData["others"] {
+  const pathsAt = (key: string): readonly string[] => valuesOf(records, key).map(([path = ""]) => decodeText(path));
   const others = valuesOf(records, "other-data").flatMap((values) => {
     const [path = "", time, head = "", start = ""] = values.map((value) => decodeText(value));
     const writtenAtSeconds = positive(time);
-    const clusterId = parseWalHead(head)?.clusterId;
+    const { clusterId, memberId } = parseWalHead(head) ?? {};
+    const isOwn = clusterId === own?.clusterId && memberId === own?.memberId;
     // The path is printed in a command, between backticks.
     if (writtenAtSeconds === undefined || clusterId === undefined || /[`\p{C}]/u.test(path)) return [];
     return [
@@ -164,7 +165,11 @@ function parseOtherData(records: readonly ProbeRecord[]): EtcdData["others"] {
         path,
         writtenAtSeconds,
         clusterId,
-        ...knownFields({ createdAtSeconds: parseCreationTime(start), isNamed: named.includes(path) || undefined }),
+        ...knownFields({
+          createdAtSeconds: parseCreationTime(start),
+          isNamed: pathsAt("named-data").includes(path) || undefined,
+          isNewer: (isOwn && pathsAt("newer-data").includes(path)) || undefined,
+        }),
       },
     ];
   });

@@ -48,6 +48,8 @@ export function withDirectories(
   const others = Object.entries(probed.idleData?.[name] ?? {}).flatMap(([path, { data, writtenAtSeconds }]) => {
     const clusterId = data.kind === "present" ? probed.etcd?.groups[data.group]?.clusterId : undefined;
     const isFound = clusterId !== undefined && path !== lockedPath && (path === named || isNear(path, directory));
+    const isNewer = pod === undefined && writtenAtSeconds > (idle[directory]?.writtenAtSeconds ?? Infinity);
+    if (isNewer && clusterId !== undefined) return [{ path: `${path}/member`, writtenAtSeconds, clusterId, isNewer }];
     return isFound ? [{ path: `${path}/member`, writtenAtSeconds, clusterId }] : [];
   });
   const isAtRest = !hasProcess(own) && own.data.kind === "present";

@@ -43,6 +43,24 @@ describe("etcd's environment file", function () {
     expect(await environmentOf(site.host)).to.include("ETCD_INITIAL_CLUSTER_STATE=existing");
   });
 
+  it("does not point a stopped member at the old copy of its moved data, but repairs a typo in that setting", async () => {
+    const use = (path: string) => `sed -i 's#^ETCD_DATA_DIR=.*#ETCD_DATA_DIR=${path}#' /etc/etcd.env`;
+    await site.host.run(
+      `systemctl stop etcd; cp -a /var/lib/etcd /srv/fast; ${use("/srv/fast")}; systemctl start etcd`,
+    );
+    await site.lab.waitHealthy();
+    await site.host.run("systemctl stop etcd");
+    for (const fault of ["true", "mv /etc/etcd.env /root/etcd.env"]) {
+      await site.host.run(fault);
+      expect(await site.up(3)).to.include("etcd keeps its data in /srv/fast");
+      await site.host.run("! pidof etcd");
+    }
+    await site.host.run(
+      `mv /root/etcd.env /etc; rm -r /var/lib/etcd; mv /srv/fast /var/lib/etcd; ${use("/var/lbi/etcd")}`,
+    );
+    await site.up(0);
+  });
+
   it("restarts the members one by one for a declared change", async () => {
     site.declare("ETCD_MAX_WALS=7");
     const watch = new QuorumWatch(site.lab.hosts, kubesprayClient);

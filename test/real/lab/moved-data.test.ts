@@ -26,6 +26,9 @@ describe("a stopped kubeadm node whose etcd manifest names another directory", f
   it("returns to the declared directory without consent if the other one is a typo", async () => {
     await lab.kubectl("create configmap before-typo");
     await shell(`stop_control_plane\n${mount("/var/lbi/etcd")}`);
+    await shell("cp -r /var/lib/etcd /root/copy; mv $manifests/etcd.yaml /root/lost.yaml");
+    expect(await cluster.expect(0, "preview"), "a copy is no moved data").to.contain("write etcd.yaml");
+    await shell("mv /root/lost.yaml $manifests/etcd.yaml");
     await cluster.expect(0, "up", "--yes");
     await lab.kubectl("get configmap before-typo");
   });
@@ -41,6 +44,11 @@ describe("a stopped kubeadm node whose etcd manifest names another directory", f
     await shell("stop_control_plane");
     const oldCopy = () => shell("cat /var/lib/etcd/member/wal/*.wal $manifests/etcd.yaml | sha256sum");
     const before = await oldCopy();
+
+    await shell("mv $manifests/etcd.yaml /root/lost.yaml");
+    const { output: withoutManifest } = await cluster.run("preview");
+    expect(withoutManifest).to.contain("from /data/etcd to /var/lib/etcd").and.not.to.contain("write etcd.yaml");
+    await shell("mv /root/lost.yaml $manifests/etcd.yaml");
 
     const output = await cluster.expect(3, "up", "--yes");
     await lab.kubectl("get configmap after-move");

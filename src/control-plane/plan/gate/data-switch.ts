@@ -38,7 +38,11 @@ export function findDataSwitch(
   if (found === undefined) return undefined;
   const { key, from, to } = found;
   const where = node.node;
-  const update = advice`run ${commandFor({ kind: "update-declaration" })}`;
+  const file = manifestOf(node, podName(pod));
+  const update =
+    file?.content.kind === "pod"
+      ? advice`run ${commandFor({ kind: "update-declaration" })}`
+      : "set it as the hostPath in etcd's declared manifest";
   const { directory, walDirectory } = valueIn(node.etcd)?.data ?? {};
   const isOfDeclaration = from === directory || from === walDirectory;
   const keep =
@@ -56,7 +60,7 @@ export function findDataSwitch(
     risk: {
       kind: "data-switch",
       where,
-      facts: { from, to, changedAt: manifestOf(node, podName(pod))?.modifiedAtSeconds },
+      facts: { from, to, changedAt: file?.modifiedAtSeconds ?? valueIn(node.etcd)?.data.writtenAtSeconds },
       summary: `start etcd on ${to}, and give up the writes that only ${from} has`,
     },
   };

@@ -12,6 +12,8 @@ export const gapSecondsMax = 3600;
 // guard: revert-moved-data-directory
 export function findMovedData(etcd: EtcdObservation, name: string): string | undefined {
   const { data, settings: { running, configured } = {}, status, kubeSystem } = etcd;
+  const newer = data.others?.find(({ isNewer }) => isNewer);
+  if (newer !== undefined) return dirname(newer.path);
   const settings = running ?? configured;
   // A broken definition still names its directory. Another cluster's data that etcd has not mounted is a restore that never ran.
   const named = data.others?.find(

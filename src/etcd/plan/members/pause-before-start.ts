@@ -1,7 +1,6 @@
 // Pauses etcd on nodes where it is not safe to start, by moving its manifest out or disabling its unit or job. The pause must come
 // before the plan starts a service that would start etcd (the kubelet, monit or a systemd unit).
 
-import { findMovedData } from "../assess/moved-data";
 import { advice, quorate } from "../../../core/advice";
 import type { AssessedMember, EtcdQuorum } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
@@ -14,6 +13,7 @@ import { makeMemberDirectory } from "../../steps/make-member-directory";
 import { pauseMember } from "../../steps/pause-member";
 import { isVoteNeeded } from "../../vote-count";
 import { findCopied, missingLists, unassessedStates } from "../assess/listing";
+import { findMovedData } from "../assess/moved-data";
 import { blocker } from "../plan-part";
 import { withPrecondition } from "../step-condition";
 
@@ -30,7 +30,7 @@ function isSafeToStart(planning: Planning, member: AssessedMember): boolean {
   if (quorum !== undefined) return isOwnData(etcd, quorum, member) || canOnlyJoin(planning, member, etcd, quorum);
   // The member's own definition starts it on the moved data.
   const movedTo = findMovedData(etcd, member.name);
-  const moved = etcd.data.others?.find(({ path }) => path === `${movedTo}/member`);
+  const moved = etcd.data.others?.find(({ path, isNewer }) => path === `${movedTo}/member` && !isNewer);
   if (moved !== undefined && moved.clusterId === planning.input.history.lastClusterId) return true;
   // Without a quorum, the data is safe only if no other node has a different cluster id. Otherwise it might belong to a forked cluster.
   if (etcd.data.state !== "present" || etcd.data.identity === undefined) return false;

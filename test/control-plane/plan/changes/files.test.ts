@@ -97,9 +97,13 @@ describe("declared files and deliberate change", function () {
   });
 
   it("asks for consent without the digest of a file that has a password", () => {
-    site.inject(kubeletAt("1.34.0"), { ...dropIn, text: "[Service]\nEnvironment=PASSWORD=hunter22\n" });
-    const { blockers, outdatedFiles } = site.preview();
-    expect(blockers[0]?.nextStep).to.match(/"from":"changed:\d+"/);
+    const { world } = site;
+    const [{ blockers, outdatedFiles }, other] = ["hunter22", "hunter23"].map((password) => {
+      site.world = world;
+      site.inject(kubeletAt("1.34.0"), { ...dropIn, text: `[Service]\nEnvironment=PASSWORD=${password}\n` });
+      return site.preview();
+    });
+    expect(blockers[0].risks).to.have.length(1).and.to.deep.equal(other.blockers[0].risks);
     expect(outdatedFiles).to.deep.equal([{ node, pod: "", setting: dropIn.path }]);
   });
 
