@@ -1,5 +1,6 @@
 // Builds the context of each call for a resource: its log, its secrets and its run record.
 
+import { systemClock } from "../adapters/system-clock";
 import { maskInVerboseLog } from "../adapters/verbose-log";
 import { stringsAt } from "../core/json";
 import { isHandWritten } from "../runs/hand-written";
@@ -68,6 +69,7 @@ export class ResourceContexts {
       accept: phase === "read" ? undefined : run?.order.accept,
       restore: requested?.restore,
       restoreFiles: requested?.files,
+      recordAccepted: (accepted) => void (run && openRecorder(run, { ...resource, accepted }, systemClock(), mask)),
       openRecord: (clock) => run && openRecorder(run, resource, clock, mask),
     };
   }

@@ -5,6 +5,7 @@ import type { z } from "zod";
 import type { Audience } from "../core/advice";
 import { type CheckedInputs, checkInputs } from "../core/check-inputs";
 import type { Clock } from "../core/clock";
+import type { AcceptedRisk } from "../core/consent/risk";
 import { isRecoveryError } from "../core/errors";
 import { withNextStep } from "../core/finding-text";
 import type { JsonObject } from "../core/json";
@@ -37,6 +38,8 @@ export interface ResourceContext {
   readonly probeTimeoutSeconds?: number | undefined;
   /** The IDs from `--accept` and from the prompts. They apply in addition to the input `accept`. */
   readonly accept?: readonly string[] | undefined;
+  /** Adds accepted risks to the result and the history, for a resource that writes no run record of its own. */
+  readonly recordAccepted?: (accepted: readonly AcceptedRisk[]) => void;
   /** The restore that `quorate restore` requests for this resource. */
   readonly restore?: EtcdRestore | undefined;
   /** The files that `quorate restore --files-only` requests for this resource. */

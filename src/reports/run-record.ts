@@ -86,6 +86,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
     type: z.string(),
     name: z.string(),
     accept: z.array(z.string()).readonly().optional().describe("The risk IDs of the declaration and of the command."),
+    accepted: acceptedSchema.describe("Set by a resource that records only its accepted risks. No entries follow."),
     phase: z
       .enum(["read", "preview", "deferred", "converge"])
       .describe("`deferred` is a preview that compared nothing, because an input was unknown. No entries follow it."),

@@ -107,6 +107,19 @@ new quorate.NodeService("runtime", ${JSON.stringify({ ...common, service: "conta
     expect((await json(3, "preview")).blockers.map(({ where }) => where)).to.deep.equal(["cp-1"]);
   });
 
+  it("undoes an upgrade only with a consent", async () => {
+    await site.inject({ kind: "images-pulled", node: "cp-0", images: ["registry.k8s.io/kube-scheduler:v1.33.4"] });
+    const program = inProject("stacks/index.ts");
+    fs.writeFileSync(program, fs.readFileSync(program, "utf8").replace("scheduler:v1.33.0", "scheduler:v1.33.4"));
+    await json(0, "up", "--yes");
+    const [run] = await json(0, "history");
+    const refused = await json(3, "undo", run.id, "--yes");
+    const [id] = openIds(refused);
+    expect(refused.blockers[0].nextStep).to.contain(`\`quorate undo\` command with \`--accept ${id}\``);
+    expect(idsOf((await json(0, "undo", run.id, "--yes", "--accept", id)).accepted)).to.deep.equal([id]);
+    expect(idsOf((await json(0, "history"))[0].accepted)).to.deep.equal([id]);
+  });
+
   it("asks about a risk that appears only during the update", async () => {
     await site.inject({ kind: "service-stopped", node: "cp-2", service: "kubelet" });
     const end = await up([() => site.inject(upgraded("cp-0")).then(() => "yes"), "yes", "yes"]);

@@ -149,6 +149,13 @@ describe("a kubespray recovery from a Quorate backup", function () {
     expect(output).to.include(`etcd data: backup ${idOf(6)}`);
     expect(output + (await project.succeed("stack", "export", "-s", "recovery"))).not.to.match(/PRIVATE|AGE-SECRET/);
     expect(revision()).to.equal(6);
+
+    // This backup has other members.
+    await project.succeed("config", "set", "-s", "recovery", "quorate:at", "2026-03-03T12:00:00Z");
+    const update = ["up", "-s", "recovery", "--yes", "--json"];
+    const [id] = /other-members-\w+/.exec((await project.run(...update)).output) ?? expect.fail("no risk was named");
+    const { accepted, verdict } = JSON.parse(await project.succeed(...update, "--accept", id));
+    expect([accepted[0].id, verdict, revision()]).to.deep.equal([id, "1 resource updated.", 3]);
   });
 
   describe("RecoveryInventory", () => {

@@ -62,7 +62,10 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
     printRefusals(blockers);
     return { rollbacks, blockers, accepted: rollbacks.flatMap(({ plan }) => plan.accepted ?? []) };
   };
-  const { planned } = await planWithConsent(context, options, planAll, (all) => all);
+  // Any blocker stops the whole undo, so ask only if consents can lift them all.
+  const { planned } = await planWithConsent(context, options, planAll, (all) =>
+    all.blockers.every(({ risks }) => risks !== undefined) ? all : { blockers: [] },
+  );
   const { rollbacks, blockers, accepted } = planned;
   const findings = unusedIdNotes(options.accept ?? [], planned);
   if (findings.length > 0) print(...renderFindings(findings));

@@ -63,7 +63,8 @@ export function unusedIdNotes(ids: readonly string[], outcome: RiskOutcome, scop
     .filter((id) => !known.has(id))
     .map((id) => {
       const current = open.filter(({ kind }) => kind === (kindOfId(id) ?? id)).map((risk) => risk.id);
-      const why = findIdMistake(id) ?? `no risk of ${scope} has this ID, so it is outdated or mistyped`;
+      const why =
+        findIdMistake(id) ?? `no risk of ${scope} has this ID; it may be outdated, mistyped or meant for another one`;
       const nextStep =
         current.length === 0
           ? "remove the ID if you no longer need it"

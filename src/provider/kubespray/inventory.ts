@@ -167,6 +167,7 @@ async function write(derived: DerivedRecovery, result: Proven, context: Resource
       warnings,
       accepted = [],
     } = await backups().writeRecoveryFromBackup(order, result, withAcceptedIds(source, context.accept), setAside);
+    if (accepted.length > 0) context.recordAccepted?.(accepted);
     await context.log("info", ...summary);
     await context.log("warning", ...warnings, ...accepted.map((risk) => `accepted risk: ${acceptedText(risk)}`));
   }

@@ -20,7 +20,7 @@ export function maskEntry(value: JsonValue, mask: (text: string) => string): Jso
 
 function isKept(holder: JsonObject, key: string): boolean {
   const isBlockerCode = key === "reason" && "nextStep" in holder;
-  const isResource = holder.kind === "began";
+  const isResource = holder.kind === "began" && key !== "accepted";
   const isRiskId = key === "id" || key === "ids";
   return keptFields.has(key) || isRiskId || isBlockerCode || isResource;
 }

@@ -1,7 +1,7 @@
 // Plans `quorate undo`. The manifests and files that a run replaced are read from the nodes' archives and planned like declared ones.
 // If any part of the undo is unsafe, all of it is refused.
 
-import { type Advice, advice, configKey, quorate } from "../../../core/advice";
+import { type Advice, acceptRisks, advice, configKey, quorate, worded } from "../../../core/advice";
 import { isoTimeText } from "../../../core/duration";
 import { type JsonObject, mapValues } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
@@ -198,17 +198,26 @@ function withUndoAdvice(blocker: Blocker): Blocker {
     return {
       ...blocker,
       nextStep: "keep the current file, because the earlier one does not work",
+      risks: undefined,
       nextActions: [{ kind: "investigate" }],
     };
   if (blocker.reason === "file-needs-healthy-peers")
-    return { ...blocker, nextStep: advice`repair the other node, then run ${quorate("undo")} again` };
+    return {
+      ...blocker,
+      nextStep: advice`repair the other node, then run ${quorate("undo")} again`,
+      nextActions: blocker.nextActions?.filter(({ kind }) => kind !== "accept"),
+      risks: undefined,
+    };
   if (!Object.hasOwn(changeReasons, blocker.reason)) return blocker;
   const nextStep =
     blocker.reason === "etcd-downgrade"
       ? "keep this etcd version, follow etcd's downgrade procedure, or select another manifest with `--file`"
       : advice`undo cannot force this change: put the old settings into the declaration, then run ${quorate("preview")} to see what they require`;
   const message = `${blocker.message} (here "declared" means the archived ${blocker.reason.startsWith("file-") ? "file" : "manifest"})`;
-  return { ...blocker, message, nextStep, nextActions: [{ kind: "investigate" }] };
+  const reworded: Blocker = { ...blocker, message, nextStep, nextActions: [{ kind: "investigate" }] };
+  if (blocker.risks === undefined) return reworded;
+  const consent = advice`keep the current settings; to go ahead anyway, ${acceptRisks(blocker.risks.map(({ id }) => id))}`;
+  return worded({ ...reworded, nextStep: consent }, { command: "undo" });
 }
 
 /** Keeps the live manifest of every pod that is not being reverted, even if it differs from the declaration. */

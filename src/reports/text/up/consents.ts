@@ -34,5 +34,7 @@ export function unusedInRun({ records, accepted = [] }: Records): readonly Findi
 }
 
 function acceptedIn(entries: readonly RunEntry[]): readonly AcceptedRisk[] {
-  return entries.filter((entry) => entry.kind === "seen").flatMap(({ accepted = [] }) => accepted);
+  return entries
+    .filter((entry) => entry.kind === "seen" || entry.kind === "began")
+    .flatMap(({ accepted = [] }) => accepted);
 }

@@ -29,6 +29,7 @@ export function resourceRunsOf({ records, startedAtMs }: UpRun): readonly Resour
         entries.push({ ...entry, atSeconds: Math.max(0, atMs / 1000) });
       }
     }
+    if (began?.accepted !== undefined) return [];
     const isDeferred = began?.phase === "deferred";
     // A new resource has no refresh, so it has nothing to report.
     if (began === undefined || (isDeferred && entries.length === 0)) return [];
