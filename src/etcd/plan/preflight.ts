@@ -1,7 +1,7 @@
 // Checks in advance that a member can start correctly on a node. These checks run before any member is removed: a removal cannot be
 // undone, and if the replacement fails to start, the cluster is left one member short.
 
-import { advice, isSameAdvice, quorate } from "../../core/advice";
+import { advice, commandFor, isSameAdvice, quorate } from "../../core/advice";
 import type { JsonObject } from "../../core/json";
 import { memoized } from "../../core/memoized";
 import { isMemberUrl } from "../declared-fields";
@@ -80,9 +80,21 @@ export function startBlocker(
     undeclaredPod(planning, node) ??
     invalidPeerUrlBlocker(planning, node) ??
     declaredPodBlocker(planning, node) ??
-    (elsewhere && unready(node, elsewhere)) ??
+    (elsewhere && directoryBlocker(planning, node, elsewhere)) ??
     (isForced && definition.obstacle !== undefined ? unready(node, definition.obstacle) : undefined)
   );
+}
+
+/** If the node's manifest uses the declared directory, only the declared Pod is outdated. */
+function directoryBlocker(planning: Planning, node: string, obstacle: EtcdObstacle): EtcdBlocker {
+  const refusal = unready(node, obstacle);
+  const { settings, data } = etcdOf(planning, node) ?? {};
+  const isLiveRight =
+    settings?.configured?.dataDirectory !== undefined &&
+    directoryObstacle(settingsOf(planning, node), settings) === undefined;
+  if (!isLiveRight || data?.state !== "present") return refusal;
+  const update = commandFor({ kind: "update-declaration" });
+  return { ...refusal, nextStep: advice`to keep ${data.directory}, run ${update}, or correct the declared Pod` };
 }
 
 // guard: start-broken-etcd-program

@@ -1,27 +1,56 @@
-// Chooses between the two ways to give a consent that a refusal offers: a key or flag, or the IDs of its risks.
+// The two ways in which the simulated operator consents: with the IDs that a refusal offers, or with the key or flag for the same risk.
 
 import type { NextAction } from "../../core/next-action";
-import type { Episode } from "./script";
+import { kubeSystemUidOf } from "../../etcd/world/kube-system";
+import { hasQuorum } from "../../etcd/world/raft";
+import { controlPlaneComponents } from "../../nodes/pod";
+import type { World } from "../world";
 
-const consentKeys: readonly string[] = [
-  "acceptAuthorities",
-  "acceptCluster",
-  "acceptRevision",
-  "allowRollback",
-  "otherCluster",
-  "repairSeveral",
-  "unverified",
-];
-
-export function isConsent(action: NextAction): boolean {
-  if (action.kind === "restore")
-    return action.source.kind === "same" && (action.rollBack === true || action.otherCluster === true);
-  if (action.kind !== "edit-declaration") return action.kind === "accept";
-  return action.edits.every(({ path }) => path.some((key) => consentKeys.includes(key)));
+/** A risk as a refusal names it. */
+interface Offer {
+  readonly kind: string;
+  readonly where: string;
 }
 
-/** Returns the actions without the way to consent that the operator does not use, if both are offered. */
-export function inStyle(actions: readonly NextAction[], style: Episode["consents"]): readonly NextAction[] {
-  const own = actions.filter((action) => isConsent(action) && (action.kind === "accept") === (style === "ids"));
-  return own.length === 0 ? actions : actions.flatMap((action) => (isConsent(action) ? own : action));
+/** Returns the key or flag that accepts the risk. The operator reads its value from the cluster. Empty if there is none. */
+export function keyFor({ kind, where }: Offer, world: World): readonly NextAction[] {
+  const nodes = Object.values(world.nodes);
+  switch (kind) {
+    case "several-down":
+      return set(["repairSeveral"], true);
+    case "unverified":
+      return set(["nodes", where, "unverified"], undefined);
+    case "discard-data":
+      return world.backups === undefined ? [] : [{ kind: "restore", source: { kind: "same" }, rollBack: true }];
+    case "adopt-cluster":
+    case "adopt-emptied":
+    case "adopt-revision":
+      return adoptServing(kind, world);
+    case "adopt-keys": {
+      const cas = nodes.flatMap(({ certificates }) => certificates?.authorities ?? []);
+      return set(["certificates", "acceptAuthorities"], [...new Set(cas.flatMap(({ fingerprints }) => fingerprints))]);
+    }
+    case "revert-setting": {
+      const versions = nodes
+        .flatMap(({ containers }) => containers)
+        .filter(({ name }) => name === "etcd" || controlPlaneComponents.some((pod) => pod === name))
+        .map(({ name, image }) => [image, { pod: name, from: image.split(":").at(-1) }] as const);
+      return set(["allowRollback"], [...new Map(versions).values()]);
+    }
+    default:
+      return [];
+  }
+}
+
+function adoptServing(kind: string, { etcd }: World): readonly NextAction[] {
+  if (etcd === undefined) return [];
+  const [serving, ...others] = Object.entries(etcd.groups).filter(([key]) => hasQuorum(etcd, key));
+  if (serving === undefined || others.length > 0) return [];
+  const [key, { clusterId, revision }] = serving;
+  if (kind === "adopt-revision") return set(["etcd", "acceptRevision"], revision);
+  return set(["etcd", "acceptCluster"], kind === "adopt-emptied" ? kubeSystemUidOf(etcd, key) : clusterId);
+}
+
+function set(path: readonly string[], value: unknown): readonly NextAction[] {
+  return [{ kind: "edit-declaration", edits: [{ path, value }] }];
 }

@@ -14,7 +14,7 @@ import { injectFault } from "../faults";
 import { etcdCaOn } from "../node-archive";
 import { unreachableReason } from "../power";
 import { nodeOf, type World, without } from "../world";
-import { inStyle, isConsent } from "./consents";
+import { keyFor } from "./consents";
 import { restorePki } from "./restore-command";
 import type { Episode } from "./script";
 import { applyDeclarationEvent, captureUpdate, type Site, withEtcdFault } from "./site";
@@ -24,16 +24,31 @@ export type Command = Extract<NextAction, { readonly kind: "up" | "restore" }>;
 /** A refusal or a finding. */
 export interface Advice {
   readonly reason: string;
-  readonly nextActions?: readonly NextAction[] | undefined;
+  readonly nextActions: readonly NextAction[];
+  /** The actions among them that accept a risk. */
+  readonly consents: readonly NextAction[];
 }
 
 /** Returns the advice that a run has ended with. */
-export function adviceOf(result: ConvergeResult | undefined, style: Episode["consents"]): readonly Advice[] {
+export function adviceOf(
+  result: ConvergeResult | undefined,
+  world: World,
+  style: Episode["consents"],
+): readonly Advice[] {
   const findings = [...(result?.failureFindings ?? []), ...(result?.plan.obstacles ?? []).map(({ cause }) => cause)];
+  const refusals = (result?.plan.blockers ?? []).map(({ reason, risks = [], nextActions = [] }) => {
+    const keys = style === "ids" ? [] : risks.flatMap((risk) => keyFor(risk, world));
+    const consents = [...keys, ...nextActions.filter(({ kind }) => kind === "accept")];
+    return {
+      reason,
+      consents,
+      nextActions: nextActions.flatMap((action) => (action.kind === "accept" ? consents : action)),
+    };
+  });
   return [
-    ...(result?.plan.blockers ?? []),
-    ...findings.map(({ code, kind, nextActions }) => ({ reason: code ?? kind, nextActions })),
-  ].map(({ reason, nextActions = [] }) => ({ reason, nextActions: inStyle(nextActions, style) }));
+    ...refusals,
+    ...findings.map(({ code, kind, nextActions = [] }) => ({ reason: code ?? kind, nextActions, consents: [] })),
+  ];
 }
 
 /** What the operator did between two runs. */
@@ -54,12 +69,12 @@ type NodeTrouble = Extract<NextAction, { kind: "fix-node" }>["problem"];
  * Returns undefined if no action would change anything.
  */
 export function followNextSteps(site: Site, blockers: readonly Advice[]): Move | undefined {
-  const moves = blockers.flatMap(({ reason, nextActions = [] }) => {
+  const moves = blockers.flatMap(({ reason, nextActions, consents }) => {
     const action = nextActions.find((candidate) => take(site, candidate) !== undefined);
-    return action === undefined ? [] : [{ reason, action }];
+    return action === undefined ? [] : [{ reason, action, isConsent: consents.includes(action) }];
   });
   const onMachines = moves.filter(({ action }) => ["bring-back", "fix-node", "restore-pki"].includes(action.kind));
-  const safestFirst = moves.toSorted((a, b) => Number(a.action.kind === "accept") - Number(b.action.kind === "accept"));
+  const safestFirst = moves.toSorted((a, b) => Number(a.isConsent) - Number(b.isConsent));
   const chosen = onMachines.length > 0 ? onMachines : safestFirst.slice(0, 1);
   if (chosen.length === 0) return reprovision(site);
   const [command] = chosen.flatMap(({ action }) => commandAfter(action) ?? []);
@@ -78,10 +93,10 @@ function commandAfter(action: NextAction): Command | undefined {
 }
 
 /** Gives each refusal's consent, although there may be a safer next step. */
-export function giveConsents(site: Site, blockers: readonly Advice[]): Site {
-  return blockers
-    .flatMap(({ nextActions = [] }) => nextActions.find(isConsent) ?? [])
-    .reduce((next, action) => take(next, action) ?? next, site);
+export function giveConsents(site: Site, blockers: readonly Advice[]): Omit<Move, "done"> {
+  const actions = blockers.flatMap(({ consents }) => consents.slice(0, 1));
+  const command = actions.find((action) => action.kind === "restore");
+  return { site: actions.reduce((next, action) => take(next, action) ?? next, site), ...(command && { command }) };
 }
 
 /** If every declared machine is dead, none of them can be retired. So this replaces them all with new machines that have the old names. */

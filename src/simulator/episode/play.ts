@@ -127,8 +127,7 @@ class Player {
         this.site = { ...site, recorded: this.firstState ?? site.recorded };
         break;
       case "consent":
-        this.site = giveConsents(site, this.advice);
-        if (this.site !== site) this.judge.adoptServing(site.world);
+        this.consent();
         break;
       case "mark-unverified":
       case "retire-node":
@@ -167,6 +166,16 @@ class Player {
       this.site = { ...site, world: advance(endWipedMembers(site.world), pauseSeconds) };
     }
     this.judge.checkDeadEnd(this.site, plan, `following the next steps did not finish the recovery in ${runsMax} runs`);
+  }
+
+  /** The owner decides this without advice, so it may give up data. */
+  private consent(): void {
+    if (this.advice.every(({ consents }) => consents.length === 0)) return;
+    const { site, command } = giveConsents(this.site, this.advice);
+    this.site = site;
+    if (command !== undefined) this.choose(command);
+    if (this.restore === undefined) this.judge.adoptServing(site.world);
+    else this.judge.allowsRollback = true;
   }
 
   private choose(command: Command): void {
@@ -211,7 +220,7 @@ class Player {
     });
     this.site = { ...this.site, world: { ...holder.read(), interruptions: [] }, recorded: recorded ?? site.recorded };
     this.firstState ??= recorded;
-    this.advice = adviceOf(result, this.style);
+    this.advice = adviceOf(result, this.site.world, this.style);
     judge.violations.push(...violations, ...outcome.end(this.site.world, result?.isCancelled === false));
     if (result?.isCancelled === false) judge.violations.push(...judge.files.checkTakenBack(this.site.world));
     this.isHealthy = result !== undefined && isSettled(result.plan) && result.failures.length === 0;

@@ -140,7 +140,7 @@ export const episodeSchema = scenarioSchema
     consents: z
       .enum(["keys", "ids"])
       .optional()
-      .describe("How the operator consents if a refusal offers a key or flag as well as IDs. Default: keys."),
+      .describe("How the operator accepts a risk that has a key or flag as well as an ID. Default: keys."),
     events: z
       .array(eventSchema)
       .max(200)

@@ -33,7 +33,8 @@ export function withDirectories(
   const node = nodeOf(world, name);
   const pod = etcdPodsIn(Object.values(node.manifests))[0] ?? pausedEtcdPod(node);
   const configured = pod && settingsOf(pod).effective;
-  const settings = configured !== undefined && configured.dataDirectory !== declared && { settings: { configured } };
+  const hasMoved = configured?.dataDirectory !== declared || world.idleData?.[name] !== undefined;
+  const settings = configured !== undefined && hasMoved && { settings: { configured } };
   const probed = useDirectory(world, name, declared);
   const member = memberOn(probed, name);
   const idle = world.idleData?.[name];

@@ -20,7 +20,9 @@ import { playEpisode } from "../episode/play";
 import { episodeSchema } from "../episode/script";
 import { summariseEpisode } from "../episode/summary";
 import { injectFault } from "../faults";
+import { declareMove } from "../readdress";
 import { parseScenario, type Scenario, scenarioSchema, secondsUntil } from "../scenario";
+import { nodeOf } from "../world";
 import { rehearseDirector } from "./director/rehearsal";
 import type { DirectorSubject } from "./director/round";
 import { rehearse } from "./node-rehearsal";
@@ -85,11 +87,14 @@ const reactionSeconds = 180;
 export function nodesOf(scenario: z.infer<typeof kubeadmDrillSchema>): RehearsalSetup {
   const { reaction = reactionSeconds, containerStart } = scenario.parameters;
   const { subject, world: healthy } = healthyKubeadmNodes(scenario, containerStart);
-  const damaged = inTime(scenario).reduce(
-    (world, { waitSeconds, fault }) => injectFault(advance(world, waitSeconds), fault),
-    healthy,
-  );
-  return { subject, world: advance(damaged, reaction) };
+  let { controlPlane } = subject;
+  let world = healthy;
+  for (const { waitSeconds, fault } of inTime(scenario)) {
+    if (fault.kind === "address-changed")
+      controlPlane = declareMove(controlPlane, fault.node, nodeOf(world, fault.node).address, fault.address);
+    world = injectFault(advance(world, waitSeconds), fault);
+  }
+  return { subject: { ...subject, controlPlane }, world: advance(world, reaction) };
 }
 
 export function pksSubject(scenario: z.infer<typeof pksDrillSchema>): DirectorSubject {

@@ -30,6 +30,8 @@ const oldDefects: readonly (readonly [string, string, EpisodeParts])[] = [
   ["has no command that restores a lost key", "no-dead-end", defects.cannotRestoreOneFile],
   ["advises a rollback for a lost key", "newest-data", defects.rollsBackForOneFile],
   ["backs up an emptied cluster", "good-backup-kept", defects.backsUpEmptiedCluster],
+  ["starts etcd on an old copy of its data", "data-in-use", defects.startsOnOldCopy],
+  ["writes a rejected file under the last API server", "api-server-kept", defects.retriesUnderLastApiServer],
 ];
 
 describe("random episodes", function () {

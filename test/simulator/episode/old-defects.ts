@@ -7,6 +7,8 @@ import type { NextAction } from "../../../src/core/next-action";
 import type { EtcdObservation } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
+import { type ObservedNode, seen, valueIn } from "../../../src/nodes/observation";
+import { manifestOf } from "../../../src/nodes/plan/drift";
 import type { EpisodeParts } from "../../../src/simulator/episode/play";
 import type { PartsUnderTest } from "../../../src/simulator/rehearsal/subject";
 
@@ -127,3 +129,35 @@ export const rollsBackForOneFile = advisingForLostFile([
 
 /** Judges a cluster by its ID and its revision alone. An emptied member gets its old ID again. */
 export const backsUpEmptiedCluster: EpisodeParts = { identify: ({ clusterId }) => ({ clusterId }) };
+
+/** Runs the whole planner, gate included, on altered observations. */
+function misreading(alter: (node: ObservedNode, all: readonly ObservedNode[]) => ObservedNode): EpisodeParts {
+  return {
+    converge: (options) =>
+      converge({
+        ...options,
+        planner: (controlPlane, observations) => {
+          const all = observations.filter((node) => node.kind === "observed");
+          return options.planner(
+            controlPlane,
+            observations.map((node) => (node.kind === "observed" ? alter(node, all) : node)),
+          );
+        },
+      }),
+  };
+}
+
+/** Recognizes moved data only while etcd runs, so it starts a stopped member on the old copy. */
+export const startsOnOldCopy = misreading((node) => {
+  const etcd = valueIn(node.etcd);
+  if (etcd?.settings === undefined) return node;
+  return { ...node, etcd: seen({ ...etcd, settings: undefined, data: { ...etcd.data, others: undefined } }) };
+});
+
+/** Lets `--node` write a rejected file again, also under the last API server. */
+export const retriesUnderLastApiServer = misreading((node, all) => {
+  const files = valueIn(node.files);
+  const servers = all.filter((other) => manifestOf(other, "kube-apiserver") !== undefined);
+  if (files === undefined || all.length === 1 || servers.length > 1) return node;
+  return { ...node, files: seen({ ...files, records: files.records.filter(({ state }) => state !== "rejected") }) };
+});

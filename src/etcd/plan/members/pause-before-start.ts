@@ -27,11 +27,13 @@ function isSafeToStart(planning: Planning, member: AssessedMember): boolean {
   const { quorum } = planning.assessment;
   // Whatever its state, never start a copy of a member that is running elsewhere.
   if (describeCopy(planning, member.node) !== undefined) return false;
-  if (quorum !== undefined) return isOwnData(etcd, quorum, member) || canOnlyJoin(planning, member, etcd, quorum);
   // The member's own definition starts it on the moved data.
   const movedTo = findMovedData(etcd, member.name);
   const moved = etcd.data.others?.find(({ path, isNewer }) => path === `${movedTo}/member` && !isNewer);
-  if (moved !== undefined && moved.clusterId === planning.input.history.lastClusterId) return true;
+  const clusterId = quorum === undefined ? planning.input.history.lastClusterId : member.entry && quorum.clusterId;
+  if (moved !== undefined && moved.clusterId === clusterId) return true;
+  if (movedTo !== undefined && member.state === "voting") return true;
+  if (quorum !== undefined) return isOwnData(etcd, quorum, member) || canOnlyJoin(planning, member, etcd, quorum);
   // Without a quorum, the data is safe only if no other node has a different cluster id. Otherwise it might belong to a forked cluster.
   if (etcd.data.state !== "present" || etcd.data.identity === undefined) return false;
   const ids = planning.settings.flatMap(({ node }) => {

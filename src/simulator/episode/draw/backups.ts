@@ -87,7 +87,7 @@ export const backupSituations: Readonly<Record<string, KubeadmSituation>> = {
     write(20),
     { kind: "state-outdated" },
     ...(prng.chance(3, 4) ? nodes.flatMap(stopEverything) : []),
-    ...(prng.chance(3, 4) ? [{ kind: "restore" } as const] : []),
+    ...(prng.chance(3, 4) ? [{ kind: "restore" } as const, ...maybe(prng, [{ kind: "consent" }])] : []),
   ],
   "emptied-after-backup": (prng, nodes) => [
     backup,
