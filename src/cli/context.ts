@@ -1,5 +1,6 @@
 // The process environment that commands run in, and helpers for errors, prompts and interrupts. Tests supply their own context.
 
+import { markLocation, withFittingHint } from "./error-hint";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
@@ -114,12 +115,9 @@ export function locate(context: CommandContext, options: LocationOptions, stack 
   dialogs.set(context, dialog);
   const cwd = options.projectDirectory ?? resolve(context.cwd, options.cwd ?? ".");
   const location = { cwd, stack, env: context.env, ...dialog };
-  lastLocations.set(context.stderr, location);
+  markLocation(context, location);
   return location;
 }
-
-/** The stack that a command has worked on, by its error stream, which the copies of its context share. */
-const lastLocations = new WeakMap<object, EngineLocation>();
 
 /** Returns the command that the user ran quorate with, for use in suggested commands. */
 export function commandName(env: NodeJS.ProcessEnv = process.env): string {
@@ -167,15 +165,6 @@ export function reportError(context: CommandContext, thrown: unknown): void {
     const { resultOfError } = require("./error-result") as typeof import("./error-result");
     context.stdout.write(renderResult(resultOfError(context.jsonCommand, error, exitCodeOfError(error))));
   } else context.stderr.write(renderError(error));
-}
-
-/** Adapts a hint that names a config key, if the stack has a hand-written program. */
-export function withFittingHint(context: CommandContext, error: unknown): unknown {
-  const location = lastLocations.get(context.stderr);
-  if (location === undefined || !isRecoveryError(error) || typeof error.hint !== "object") return error;
-  // Loaded lazily: only an error needs it.
-  const { hasHandWrittenProgram } = require("../project/hand-written") as typeof import("../project/hand-written");
-  return Object.assign(error, { hint: adviceText(error.hint, { isHandWritten: hasHandWrittenProgram(location) }) });
 }
 
 /** Returns the exit code for an error. Unreachable hosts have their own code, so that scheduled jobs can detect network outages. */

@@ -5,7 +5,7 @@ import { advice, declarationFile, quorate } from "../core/advice";
 import { inputError } from "../core/errors";
 import { mapStrings } from "../core/json";
 import { knownFields } from "../core/known-fields";
-import { quotePattern, quoteWord } from "../core/quote";
+import { quotePattern } from "../core/quote";
 import { hostOfUrl, includesHost, includesUrl, isSameHost, replaceHost, withHost } from "../core/url";
 import type { AccessDeclaration } from "../nodes/declaration";
 import type { EtcdDeclaration, EtcdRetiredMember } from "./declaration";

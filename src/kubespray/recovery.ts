@@ -3,6 +3,7 @@
 // The rules are in src/kubespray/prove.
 
 import { z } from "zod";
+import type { Advice } from "../core/advice";
 import type { EtcdClusterStateKind } from "../etcd/assessment";
 import type { SourcePosition } from "./inventory";
 import type { violationCodes } from "./violation-codes";
@@ -171,7 +172,7 @@ export interface Violation {
   /** What is wrong, with the host or file. */
   readonly message: string;
   /** The smallest change that would satisfy the rule. */
-  readonly smallestChange: string;
+  readonly smallestChange: Advice;
   /** The relevant line of the original inventory, if there is one. */
   readonly position?: SourcePosition | undefined;
 }

@@ -65,8 +65,17 @@ function branches(node: ts.Node): readonly (readonly string[])[] {
   if (ts.isSpreadElement(node) || ts.isParenthesizedExpression(node)) return branches(node.expression);
   if (ts.isConditionalExpression(node)) return [...branches(node.whenTrue), ...branches(node.whenFalse)];
   if (ts.isArrayLiteralExpression(node)) return wordLists(node.elements);
+  const list = ts.isSpreadElement(node.parent) ? localValue(node) : undefined;
+  if (list !== undefined) return branches(list);
   // A repeated option: `...nodes.flatMap((node) => ["--node", node])`.
   const [callback] = ts.isCallExpression(node) ? node.arguments : [];
   if (callback !== undefined && ts.isArrowFunction(callback)) return branches(callback.body);
   return [[literalText(node) ?? placeholder]];
+}
+
+/** Returns the value of a constant that the enclosing block declares. */
+function localValue(node: ts.Node): ts.Node | undefined {
+  const statements = ts.findAncestor(node, ts.isBlock)?.statements.filter(ts.isVariableStatement) ?? [];
+  const declarations = statements.flatMap(({ declarationList }) => declarationList.declarations);
+  return declarations.find(({ name }) => name.getText() === node.getText())?.initializer;
 }

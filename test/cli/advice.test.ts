@@ -6,6 +6,7 @@ import { z } from "zod";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
 import { type Advice, type Audience, acceptRisks, adviceText, commandFor, quorate } from "../../src/core/advice";
 import type { CommandAction } from "../../src/core/next-action";
+import { boshDeploymentSchema } from "../../src/runs/state/bosh-declaration";
 import { kubeadmConfig } from "../../stacks/kubeadm";
 import { pksConfig } from "../../stacks/pks";
 import { evaluate, literalText, placeholder, sourceNodes } from "./advice-source";
@@ -33,7 +34,9 @@ const actions: readonly CommandAction[] = [
 ];
 
 function parseErrors(advice: Advice): readonly string[] {
-  const texts = audiences.map((audience) => adviceText(advice, audience).replaceAll(placeholder, "1"));
+  const texts = audiences.map((audience) =>
+    adviceText(advice, audience).replaceAll(`--accept ${placeholder}`, `--accept ${id}`).replaceAll(placeholder, "1"),
+  );
   return [...texts.join("\n").matchAll(/`(?:\w+=\S+ )?quorate ([^`]+)`/g)].flatMap(
     // A sentence may name a command by its first word alone.
     ([, text = ""]) => parseErrorOf({ text, isWhole: text.includes(" ") }) ?? [],
@@ -44,7 +47,7 @@ function keyChecker(schema: z.ZodType): (key: string) => boolean {
   const root = z.toJSONSchema(schema, { io: "input", unrepresentable: "any" });
   const has = (part, [name, ...rest]: readonly string[]): boolean => {
     if (typeof part !== "object") return false;
-    if (name === undefined) return true;
+    if (name === undefined || (name === placeholder && rest.length === 0)) return true;
     const forms = part.$ref ? [root.$defs[part.$ref.split("/").at(-1)]] : (part.anyOf ?? part.oneOf);
     if (forms !== undefined) return forms.some((form) => has(form, [name, ...rest]));
     return has(part.properties?.[name] ?? part.additionalProperties, rest);
@@ -63,17 +66,19 @@ describe("the advice in the sources", () => {
   });
 
   it("can offer --accept for each command that asks for a consent", () => {
-    const commands = ["up", "restore", "undo", "restore-pki -n cp-0", "backup create"];
+    const commands = ["up", "restore", "undo RUN", "restore-pki -n cp-0", "backup create"];
     expect(commands.flatMap((name) => parseErrorOf({ text: `${name} --accept ${id}`, isWhole: true }) ?? [])).to.eql(
       [],
     );
   });
 
-  it("names only keys that a stack has, and inputs that a ControlPlane has", () => {
-    const [isInput, ...stacks] = [controlPlaneSchema, kubeadmConfig, pksConfig].map(keyChecker);
+  it("names only keys that a stack has, and inputs that a resource has", () => {
+    const isInput = keyChecker(z.union([controlPlaneSchema, boshDeploymentSchema]));
+    const isKey = keyChecker(z.union([kubeadmConfig, pksConfig]));
     const keys = calls().filter(({ name }) => name.endsWith("Key"));
-    const unknown = keys.filter(
-      ({ name, args: [key] }) => !stacks.some((has) => has(key)) || !(name === "stackKey" || isInput(key)),
+    // A stack leaves the fields of an input to the resource's schema.
+    const unknown = keys.filter(({ name, args: [key] }) =>
+      name === "stackKey" ? !isKey(key) : !isKey(key.split(".")[0]) || !isInput(key),
     );
     expect(keys).to.have.length.above(10);
     expect(unknown.map(({ file, args }) => `${file}: ${args[0]}`)).to.eql([]);
@@ -92,6 +97,7 @@ describe("the advice in the sources", () => {
       (node) =>
         ts.isTemplateSpan(node) &&
         !ts.isTaggedTemplateExpression(node.parent.parent) &&
+        isAdvice(node) &&
         (evaluate(node.expression).length > 0 || /^(commandFor|acceptRisks)\(/.test(node.expression.getText())),
     );
     expect(flattened.map(placeOf)).to.eql([]);

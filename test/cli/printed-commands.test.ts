@@ -29,6 +29,8 @@ interface Typed {
   readonly shows?: RegExp;
 }
 
+const limited = "--node cp-0 --target control-plane --accept last-copy-0123456789";
+
 const typed: readonly Typed[] = [
   { printed: "stack init …", by: "preview --stack prod", shows: /Created stack 'prod'/ },
   { printed: "stack init prod", exitCode: 1 },
@@ -51,6 +53,8 @@ const typed: readonly Typed[] = [
   { printed: "show ……", by: "history --stack prod", shows: /repaired .*cp-1/ },
   { printed: "show 20261223T175501Z --stack prod", by: "history --stack prod", shows: /repaired .*cp-1/ },
   { printed: "up --node …", as: "up --stack prod --yes --node cp-0", shows: /nothing was changed/ },
+  { printed: "up --node … --target … --accept …", as: `up --yes ${limited}`, shows: /nothing was changed/ },
+  { printed: "up --stack … --node … --target … --accept …", as: `up --yes --stack prod ${limited}`, shows: /nothing was changed/ },
   { printed: "up --yes", as: "up --stack prod --yes", shows: /nothing was changed/ },
   { printed: "stack export", by: "stack import --file Pulumi.yaml", shows: /"deployment"/ },
   { printed: "stack export --file prod.json" },
@@ -61,11 +65,14 @@ const typed: readonly Typed[] = [
     printed: "config set quorate:allowRollback …",
     as: `config set quorate:allowRollback '[{"file":"/etc/default/kubelet","from":"missing"}]'`,
   },
+  { printed: "config set --path quorate:etcd.members.….… …", as: "config set --path quorate:etcd.members.cp-0.dataDirectory /data/etcd" },
+  { printed: "config set --path quorate:etcd.restore.source.files.settings declared" },
+  { printed: "config rm --path …", as: "config rm --path quorate:etcd.restore" },
   { printed: "config set --path 'names[0]' first" },
   { printed: "config get …", by: "config set --path names.x y", exitCode: 0 },
   { printed: "config rm --path quorate:etcd.restore", as: "config rm --path quorate:nodes.cp-0.access.host" },
   { printed: "config set --secret KEY", as: "config set --secret token", input: "hunter2" },
-  { printed: "config rm ……", by: "config set token plain" },
+  { printed: "config rm …", by: "config set token plain" },
   { printed: "config set --secret quorate:clientSecret < secret.txt", input: "hunter2" },
   { printed: "config set --secret …", by: "config set quorate:sudoPassword plain", input: "hunter2" },
   { printed: "config set --secret quorate:sudoPassword", input: "hunter2" },
@@ -144,7 +151,11 @@ describe("the commands that are printed", function () {
   }
 
   it("exist, and accept the printed options and arguments", () => {
-    const whole = (text: string) => text.replace(/ [<>] .*/, "").replaceAll("…", "1");
+    const whole = (text: string) =>
+      text
+        .replace(/ [<>] .*/, "")
+        .replaceAll("--accept …", "--accept last-copy-0123456789")
+        .replaceAll("…", "1");
     const isNamed = (text: string) => !text.includes(" ");
     expect(all.flatMap((text) => parseErrorOf({ text: whole(text), isWhole: !isNamed(text) }) ?? [])).to.deep.equal([]);
   });

@@ -78,7 +78,7 @@ export function gapsOf({ encryption = [], gaps = [] }: BackupRecord): readonly s
       ({ prefix, values }) =>
         `no archived key decrypts the ${countText(values, "value")} encrypted with ${oneLine(prefix)}; make sure that the file in ${encryptionFlag} has that key, and add its path to \`extraPaths\``,
     );
-  return [...keyless, ...gaps.map((gap) => `${oneLine(gap)}; run ${quorate("doctor")} and fix the node`)];
+  return [...keyless, ...gaps.map((gap) => adviceText(advice`${oneLine(gap)}; run ${quorate("doctor")} and fix the node`))];
 }
 
 /** Checks whether a backup is dated in the future. Such a backup would sort as the newest until that date. */

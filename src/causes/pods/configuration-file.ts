@@ -1,6 +1,6 @@
 // Detects an invalid configuration file that a server's flag names, such as an audit policy or a kubeconfig.
 
-import type { Advice } from "../../core/advice";
+import { type Advice, advice } from "../../core/advice";
 import type { Cause } from "../cause";
 import { restoreAdvice } from "../certificates/damaged";
 import { errorText, firstMatch } from "../log-search";
@@ -80,7 +80,7 @@ export const configurationFileInvalid: Cause = {
           path,
           cause: `${server.name} cannot load ${path} (--${flag}): ${error}`,
           evidence: isSecret ? undefined : line,
-          nextStep: `${repair}; ${server.name} is then restarted automatically`,
+          nextStep: advice`${repair}; ${server.name} is then restarted automatically`,
         },
       ];
     }),

@@ -1,5 +1,6 @@
 // `quorate doctor`: diagnoses problems on live nodes. It needs no stack and no state.
 
+import { markProjectless } from "../error-hint";
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Command } from "commander";
@@ -26,7 +27,15 @@ import type { NamedDeployment } from "../../runs/doctor/deployment";
 import type { RestoreOffer } from "../../runs/doctor/restore-offers";
 import { type DeploymentDiagnosis, doctorResult } from "../../runs/doctor/result";
 import { startObservingBackups } from "../../runs/state/newest-backup";
-import { type CommandContext, commandName, locate, renderResult, runCommand, screenOf, withLocation } from "../context";
+import {
+  type CommandContext,
+  commandName,
+  locate,
+  renderResult,
+  runCommand,
+  screenOf,
+  withLocation,
+} from "../context";
 import { checkWritable } from "../file-errors";
 import { refuseFoundationOptions, withFoundationOptions } from "../options/foundation";
 import { withNodes } from "../options/nodes";
@@ -78,6 +87,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   const examined = await nodesToExamine(context, options, location);
   if (Object.keys(examined.nodes.nodes).length > 0) refuseFoundationOptions(options);
   const nodes = nodeArguments(options, examined.nodes);
+  if (!examined.isOfStack) markProjectless(context, nodes);
   const audience: Audience = examined.isOfStack
     ? { isHandWritten: hasHandWrittenProgram(location) }
     : { nodeOptions: nodes };

@@ -95,7 +95,7 @@ export async function nodesToExamine(
 }
 
 /** Returns the node options as they would be typed, for a command that the user can paste. */
-export function nodeArguments(options: DoctorNodeOptions, { nodes }: ControlPlaneDeclaration): string {
+export function nodeArguments(options: DoctorNodeOptions, { nodes }: Pick<ControlPlaneDeclaration, "nodes">): string {
   const { inventory = [], service, deployment, masters, kubeconfig, sshConfig, local } = options;
   // A restore stops the API server, so it cannot get its nodes from there.
   const listed = Object.entries(kubeconfig === undefined ? {} : nodes).flatMap(([name, { access }]) =>

@@ -153,14 +153,14 @@ async function runAndPrint(
 
 /** Advises the `up` that runs the previewed plan. */
 function upAdvice({ stack, node = [], target = [], accept = [] }: DeployOptions): Advice {
-  const given = {
-    "--stack": stack === undefined ? [] : [stack],
-    "--node": node,
-    "--target": target,
-    "--accept": accept,
-  };
-  const flags = Object.entries(given).flatMap(([flag, values]) => values.flatMap((value) => [flag, value]));
-  return doing({ kind: "up" }, advice`run ${quorate("up", ...flags)}`);
+  const up = quorate(
+    "up",
+    ...(stack === undefined ? [] : ["--stack", stack]),
+    ...node.flatMap((name) => ["--node", name]),
+    ...target.flatMap((name) => ["--target", name]),
+    ...accept.flatMap((id) => ["--accept", id]),
+  );
+  return doing({ kind: "up" }, advice`run ${up}`);
 }
 
 /** Rejects unknown --node names. Otherwise the run would repair nothing and not say why. @throws RecoveryError "input" */

@@ -1,6 +1,7 @@
 // `quorate init`: creates a project for an existing control plane. The project directory contains a three-line program, the
 // captured declaration and this package.
 
+import { markProjectless } from "../error-hint";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
@@ -11,6 +12,7 @@ import { writeProject } from "../../project/write-project";
 import { askOrCancel } from "../ask-or-cancel";
 import { type CaptureOptions, prepareCapture } from "../capture";
 import { type CommandContext, hasTerminal, locate, runCommand } from "../context";
+import { nodeArguments } from "../doctor/nodes";
 import { withFoundationOptions } from "../options/foundation";
 import { withNodes } from "../options/nodes";
 import { type BackupChoice, type BackupOptions, backupOfFlags, offerBackup, withBackupOptions } from "./backup";
@@ -49,6 +51,7 @@ async function init(context: CommandContext, folder: string, options: InitOption
   let backup: BackupChoice | undefined;
   const isNamed = options.node.length > 0 || options.inventory !== undefined || options.deployment !== undefined;
   const node = isNamed || !hasTerminal(context) ? options.node : await askNodes(context);
+  markProjectless(context, nodeArguments({ ...options, node }, { nodes: {} }));
   // Observe the nodes first, so that nothing is written if they do not respond.
   const write = await prepareCapture({
     ...options,

@@ -4,6 +4,7 @@
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Audience, adviceText } from "../../core/advice";
 import { acceptedField } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import { findEarlierRecoveries } from "../../kubespray/derive/earlier-recovery";
@@ -44,6 +45,8 @@ interface InventoryOptions extends RecoveryOptions, BackupOptions {
 }
 
 /** Adds `inventory` to the program. `observe` observes the live hosts of a site. */
+const withoutProject: Audience = { nodeOptions: "" };
+
 export function register(program: Command, context: CommandContext, observe: ObserveSite = observeSite): void {
   const command = program
     .command("inventory")
@@ -217,7 +220,7 @@ function refusalText(result: RecoveryResult & { readonly kind: "refused" }, inve
     `quorate: could not generate a recovery inventory for ${inventory}: ${countText(result.violations.length, "rule")} cannot be met; nothing was written.`,
   ];
   for (const { code, message, smallestChange } of result.violations) {
-    lines.push(`  ${code}: ${message}`, `    smallest change: ${smallestChange}`);
+    lines.push(`  ${code}: ${message}`, `    smallest change: ${adviceText(smallestChange, withoutProject)}`);
   }
   return `${lines.join("\n")}\n`;
 }
@@ -227,7 +230,7 @@ function resultOf(result: RecoveryResult, folder: string, inventory: string, bac
   if (result.kind === "refused") {
     const count = countText(result.violations.length, "rule");
     const blockers = result.violations.map(({ code, message, smallestChange }) => {
-      return { reason: code, where: inventory, message, nextStep: smallestChange };
+      return { reason: code, where: inventory, message, nextStep: adviceText(smallestChange, withoutProject) };
     });
     const verdict = `Could not generate a recovery inventory: ${count} cannot be met; nothing was written.`;
     return runResult({ ...common, verdict, exitCode: exitCodes.blocked, blockers });

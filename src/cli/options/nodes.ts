@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import type { InstancePlacement } from "../../bosh/deployment";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
-import { advice, configKey, stackKey } from "../../core/advice";
+import { advice, stackKey } from "../../core/advice";
 import { renderIssue } from "../../core/check-inputs";
 import { inputError } from "../../core/errors";
 import { mapValues } from "../../core/json";
@@ -115,7 +115,7 @@ async function nodesOfDeployment(
     throw inputError(
       `deployment ${deployment} has no instances in group ${masters} (groups found: ${groups || "none"})`,
       {
-        hint: advice`specify the group of the Kubernetes masters with --masters; if there are no masters, write a stack with \`${stackKey("topology")}: cloud-foundry\` and ${configKey("deployment")}`,
+        hint: advice`specify the group of the Kubernetes masters with --masters; if there are no masters, write a stack with \`${stackKey("topology")}: cloud-foundry\` and \`${stackKey("deployment")}\``,
       },
     );
   }

@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import type { Command } from "commander";
-import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
+import { advice, bareKey, declarationFile, quorate, stackKey } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { isJsonList, isJsonObject, type JsonValue, objectAt, parsedJson, stringsAt, textAt } from "../../core/json";
 import type { PathPart } from "../../core/property-path";
@@ -92,7 +92,7 @@ function declareMove(config: Settings, { node, address }: Move, made: MadeMove[]
   const old = known.find((candidate) => isIP(candidate) === isIP(address)) ?? known[0];
   if (old === undefined)
     throw inputError(`the stack does not declare the current IP address of ${node}`, {
-      hint: advice`if it has only DNS names, point them to the new address; otherwise set ${bareKey(`nodes.${node}.values.address`)} and the URLs of its etcd member manually`,
+      hint: advice`if it has only DNS names, point them to the new address; otherwise set ${stackKey(`nodes.${node}.values.address`)} and the URLs of its etcd member manually`,
     });
   if (isSameHost(old, address)) return [];
   if (isIP(old) !== isIP(address))

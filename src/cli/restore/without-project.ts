@@ -1,5 +1,6 @@
 // `quorate restore` with node options: derives a private project with the code of `init`, and runs the ordinary restore in it.
 
+import { markProjectless } from "../error-hint";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
@@ -39,6 +40,7 @@ export async function restoreWithoutProject(
   const print: Print = (...lines) => void output.write(`${printable(lines.join("\n"))}\n`);
 
   const { nodes } = await nodesToExamine(context, { ...options, ...given });
+  markProjectless(context, nodeArguments(given, nodes));
   const unfinished = DerivedProject.findUnfinished(context.env, nodes);
   unfinished?.resume(Date.now());
   if (unfinished !== undefined) print(`Using the declaration of the unfinished restore, in ${unfinished.folder}`, "");

@@ -1,6 +1,7 @@
 // Assesses a kubespray site from its inventory, the operator's options and the observed facts: which hosts are broken, and whether etcd
 // has quorum. Collects all violations (reasons to refuse the recovery) instead of stopping at the first.
 
+import { type Advice, advice, quorate } from "../../core/advice";
 import { type Finding, note } from "../../core/finding";
 import { majorityOf } from "../../core/majority";
 import type { InventoryVariable, Site } from "../inventory";
@@ -135,17 +136,23 @@ function versionViolation(tree: KubesprayTree | undefined): Violation {
 }
 
 /** The reason and the next step for each cluster state in which a recovery is refused. */
-const refusals: Readonly<Partial<Record<EtcdFacts["verdict"], readonly [string, string]>>> = {
+const refusals: Readonly<Partial<Record<EtcdFacts["verdict"], readonly [string, Advice]>>> = {
   "quorum-lost": [
     "enough members are intact but stopped; a restore would discard their latest writes",
-    "start the stopped members; run `quorate preview` for a plan that starts them one at a time",
+    advice`start the stopped members; run ${quorate("preview")} for a plan that starts them one at a time`,
   ],
-  forked: ["the members report different clusters", "resolve the fork first; run `quorate preview` for a plan"],
+  forked: [
+    "the members report different clusters",
+    advice`resolve the fork first; run ${quorate("preview")} for a plan`,
+  ],
   full: [
     "the database is full (NOSPACE), so no member can join",
-    "compact, defragment and disarm the alarm first; run `quorate preview` for a plan",
+    advice`compact, defragment and disarm the alarm first; run ${quorate("preview")} for a plan`,
   ],
-  corrupt: ["an etcd member reports corrupt data", "replace the corrupt member; run `quorate preview` for a plan"],
+  corrupt: [
+    "an etcd member reports corrupt data",
+    advice`replace the corrupt member; run ${quorate("preview")} for a plan`,
+  ],
   certificates: [
     "etcd's certificates are rejected, so the votes could not be counted",
     "renew the certificates, then run again with --observe",
@@ -182,7 +189,7 @@ function groupViolations(
     violations.push({
       code: "etcd-group-missing",
       message: `${path} has no hosts in group etcd`,
-      smallestChange: "list the etcd hosts under [etcd]; if kubeadm manages etcd, use `quorate preview` instead",
+      smallestChange: advice`list the etcd hosts under [etcd]; if kubeadm manages etcd, use ${quorate("preview")} instead`,
       position,
     });
   } else if (etcdHosts.length % 2 === 0) {
@@ -243,7 +250,7 @@ function kubeadmViolations(
     {
       code: "kubeadm-etcd",
       message: `etcd on '${host}' is managed by kubeadm, so kubespray's recovery playbook would skip it`,
-      smallestChange: "run `quorate preview` for a plan that replaces the member step by step",
+      smallestChange: advice`run ${quorate("preview")} for a plan that replaces the member step by step`,
     },
   ];
 }

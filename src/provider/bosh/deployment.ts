@@ -9,6 +9,7 @@ import { thisHolder } from "../../bosh/director/pause-holder";
 import { planBoshDeployment } from "../../bosh/plan/deployment";
 import { forecastEscalations } from "../../bosh/plan/escalation";
 import { renderBoshPlan, renderBoshStepLine, renderDeferred, renderOutlook } from "../../bosh/text/plan-text";
+import { type Audience, allWorded } from "../../core/advice";
 import { type RiskOutcome, withAcceptedIds } from "../../core/consent/ids";
 import { renderBlocker } from "../../core/finding-text";
 import type { JsonObject } from "../../core/json";
@@ -47,7 +48,7 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
       const opened = await openBosh(access);
       const record = context.openRecord(opened.clock);
       const observation = await observeBosh(declaration, opened.reach);
-      const plan = planBoshDeployment(declaration, observation);
+      const plan = wordedPlan(planBoshDeployment(declaration, observation), context.audience);
       record?.add(boshSeenEntry(plan));
       record?.add(boshPlanEntry(declaration.deployment, plan));
       return { declaration, observation, plan, leftUsers: opened.leftUsers(), record, recorded };
@@ -110,11 +111,12 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
             onEvent(event);
           },
         });
-        const { observation, plan } = result;
+        const { observation } = result;
+        const plan = wordedPlan(result.plan, context.audience);
         await consentLog.logLastPlan(declaration.accept, risksOf(plan));
         if (isNew(context)) await context.log("info", ...plan.notes.map(({ cause }) => cause));
         const entry = boshPlanEntry(declaration.deployment, plan);
-        const outcome = repairOutcome(result, entry);
+        const outcome = repairOutcome({ ...result, plan }, entry);
         record?.add({ ...entry, ...outcome });
         const { reasons } = outcome;
         const repairs = completedBoshSteps(result.attempts).map(renderBoshStepLine);
@@ -163,4 +165,8 @@ function outputsOf(inputs: JsonObject, { plan, recorded }: Pick<Observed, "plan"
 
 function recoveredOutage({ recoveredOutage: outage }: JsonObject): string | undefined {
   return typeof outage === "string" ? outage : undefined;
+}
+
+function wordedPlan(plan: BoshPlan, audience: Audience | undefined): BoshPlan {
+  return { ...plan, blockers: allWorded(plan.blockers, audience), putOff: allWorded(plan.putOff, audience) };
 }

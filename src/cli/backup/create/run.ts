@@ -1,5 +1,6 @@
 // Implements `quorate backup create`: takes one backup and reports what it contains and what it lacks.
 
+import { withFittingHint } from "../../error-hint";
 import { keylessCaNotes } from "../../../backup/create/etcd-ca-keys";
 import { realEtcdOf } from "../../../backup/create/live-snapshot";
 import { type CreatedBackup, createBackup } from "../../../backup/create/policy-backup";
@@ -20,7 +21,7 @@ import { renderAccepted } from "../../../reports/text/result-text";
 import { exitCodes } from "../../../reports/text/verdict";
 import { openNodes } from "../../../runs/open/nodes";
 import type { DeclaredControlPlane } from "../../../stack/declared-control-planes";
-import { type CommandContext, listenForInterrupts, renderResult, withFittingHint } from "../../context";
+import { type CommandContext, listenForInterrupts, renderResult } from "../../context";
 import { resultOfError } from "../../error-result";
 import type { AcceptOptions } from "../../options/accept";
 import { planWithConsent } from "../../risk-prompt";

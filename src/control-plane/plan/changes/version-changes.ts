@@ -1,7 +1,7 @@
 // Finds the declared version changes of etcd and the Kubernetes components, and checks them against the skew policies.
 // Sources: Kubernetes, "Version Skew Policy"; etcd, "Upgrading etcd clusters and applications".
 
-import type { Advice } from "../../../core/advice";
+import { type Advice, advice } from "../../../core/advice";
 import type { NextAction } from "../../../core/next-action";
 import { compareVersions, minorsAhead, minorText, newestOf, parseVersion, type Version } from "../../../core/version";
 import { answered } from "../../../etcd/observation";
@@ -123,14 +123,14 @@ interface VersionBlockerParts {
 
 export function versionBlocker(
   { place, from, to }: VersionChange,
-  { reason, why, advice, nextActions }: VersionBlockerParts,
+  { reason, why, advice: first, nextActions }: VersionBlockerParts,
 ): ChangeBlocker {
   const { node } = place.node;
   return {
     reason,
     where: node,
     message: `node ${node}: cannot change ${place.pod} from ${from.tag} to ${to.tag}: ${why}`,
-    nextStep: `${advice}, or declare the running versions again (${place.pod}: ${from.tag})`,
+    nextStep: advice`${first}, or declare the running versions again (${place.pod}: ${from.tag})`,
     nextActions,
   };
 }

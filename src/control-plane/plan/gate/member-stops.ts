@@ -70,8 +70,7 @@ function quorumBlockers({ etcd, plan, observations }: EtcdGuard, node: string): 
   const nextStep =
     isUncounted || isVoteNeeded(assessment, node)
       ? advice`bring the other members back first, then run ${quorate("up")} again`
-      : `etcd on ${stopping.filter((other) => other !== node).join(", ")} may restart, because its manifest has changed or has a copy: ` +
-        advice`move any copy out of the manifest directory on one node, wait until that member is healthy, then run ${quorate("up")} again`;
+      : advice`etcd on ${stopping.filter((other) => other !== node).join(", ")} may restart, because its manifest has changed or has a copy: move any copy out of the manifest directory on one node, wait until that member is healthy, then run ${quorate("up")} again`;
   return [{ reason: "etcd-quorum-would-be-lost", where: node, message, nextStep }];
 }
 

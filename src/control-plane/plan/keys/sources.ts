@@ -147,7 +147,7 @@ function checkStoredData(
   if (lacking.length > 0)
     return {
       why: `etcd has data that is encrypted with ${lacking.join(", ")}, which the declared version lacks`,
-      nextStep: `do not restart a running API server, which still has that key; ${fromNewerBackup(file)}`,
+      nextStep: advice`do not restart a running API server, which still has that key; ${fromNewerBackup(file)}`,
     };
   if (file.state !== "lost") return checkRollback(file, copy, facts);
   const differing = peers.find(
@@ -175,7 +175,7 @@ function checkStoredData(
   if (!isDeclaredVersionProven(file, facts) && mayHaveLoadedOther(file, facts))
     return {
       why: "the running API server may have loaded a newer secret, and would have its only copy",
-      nextStep: `do not restart that API server, and first save the output of \`kubectl get secrets -A -o json\` from it; ${byHand}`,
+      nextStep: advice`do not restart that API server, and first save the output of \`kubectl get secrets -A -o json\` from it; ${byHand}`,
       isInBackup: !isFromPeer,
     };
   if (isFromPeer || scans.length > 0) return undefined;

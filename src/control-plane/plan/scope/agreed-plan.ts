@@ -61,7 +61,8 @@ export class AgreedPlan {
       if (refusal !== undefined) return refusal;
     }
     if (isFirstPlan || !isAgreed) return noHold;
-    return holdAllExcept(plan, ["", ...shownNodes, ...this.retiring], "not approved; run `quorate up` again");
+    const why = "not approved; run `quorate up` again";
+    return holdAllExcept(plan, ["", ...shownNodes, ...this.retiring], why);
   }
 
   private compareWithPreview(plan: Plan, shown: readonly string[]): PlanHold | undefined {

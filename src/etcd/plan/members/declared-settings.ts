@@ -37,7 +37,7 @@ export function declaredPodBlocker(planning: Planning, node: string): EtcdBlocke
   const declared = { ...podSettings(pod).effective, ...directories };
   const changed = running && findNewDisagreement(settingsOf(planning, node), running, declared, "the declared Pod");
   if (changed !== undefined)
-    return refuse(changed.detail, `correct the declared Pod; if the change is intended, ${changed.nextStep}`);
+    return refuse(changed.detail, advice`correct the declared Pod; if the change is intended, ${changed.nextStep}`);
   const quota = comingPodQuota(planning, node);
   const members = planning.settings.map((member) => etcdOf(planning, member.node));
   const present = own?.settings?.configured ?? running;

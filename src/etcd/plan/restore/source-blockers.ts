@@ -73,7 +73,7 @@ function survivorBlocker(planning: Planning, goal: RestoreGoal, node: string): E
     const { archiveDirectory } = settingsOf(planning, node);
     const unmark = `only if you are sure that this data is correct, remove its quarantined-* marker from ${archiveDirectory}`;
     const message = `the data on ${node} was found to be bad and is quarantined`;
-    return refuseSource(planning, node, message, { text: `${unmark}; otherwise ${text}`, choices, actions });
+    return refuseSource(planning, node, message, { text: advice`${unmark}; otherwise ${text}`, choices, actions });
   }
   // guard: restore-from-damaged-data
   if (damage !== undefined) return refuseSource(planning, node, `the database on ${node} is damaged: ${damage}`);
