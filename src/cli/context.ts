@@ -1,17 +1,16 @@
 // The process environment that commands run in, and helpers for errors, prompts and interrupts. Tests supply their own context.
 
-import { markLocation, withFittingHint } from "./error-hint";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import type { Command } from "commander";
-import { adviceText } from "../core/advice";
 import { inputError, isRecoveryError, type RecoveryError } from "../core/errors";
 import { errorText } from "../core/finding-text";
 import { withVerboseSetting } from "../core/verbose";
 import type { Screen } from "../reports/text/result-text";
 import { exitCodes } from "../reports/text/verdict";
 import type { EngineLocation } from "../stack/choose-engine";
+import { markLocation, withFittingHint } from "./error-hint";
 import { toFileInputError } from "./file-errors";
 import { repeatable, union } from "./options/repeated";
 

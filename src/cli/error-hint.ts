@@ -1,5 +1,6 @@
 // Words an error's hint for what the command has worked on: a stack, a hand-written program, or nodes without a project.
 
+import { type Audience, adviceText } from "../core/advice";
 import { isRecoveryError } from "../core/errors";
 import type { EngineLocation } from "../stack/choose-engine";
 

@@ -58,7 +58,8 @@ export class ResourceContexts {
       isSecret: (path) => known.some((properties) => hasSecretAt(properties, path)),
       isCancelled: this.isCancelled,
       audience: {
-        isHandWritten: configKeys !== undefined && isHandWritten((key) => configKeys.includes(key), ".", nameOf(urn)),
+        isHandWritten:
+          configKeys !== undefined && isHandWritten((key) => configKeys.includes(key), ".", `${type} ${nameOf(urn)}`),
         isPulumi: configKeys !== undefined && (run === undefined || run.order.isHistoryOnly === true),
         command: requested === undefined ? "up" : "restore",
         accept: run?.order.accept,

@@ -3,8 +3,13 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
-/** The names that `declareStack` gives its ControlPlane. A program may declare other resources beside it. */
-const configuredNames: readonly string[] = ["control-plane", "masters"];
+/** The types and names of the resources that `declareStack` repairs. A program may declare others beside them. */
+const configuredNames: readonly string[] = [
+  "ControlPlane control-plane",
+  "ControlPlane masters",
+  "BoshDeployment cf",
+  "BoshDeployment cluster",
+];
 
 /** `hasKey` checks whether the stack's configuration has `quorate:<key>`. Without `resource`, the answer is for the whole stack. */
 export function isHandWritten(hasKey: (key: string) => boolean, programDirectory: string, resource?: string): boolean {

@@ -2,8 +2,7 @@
 
 import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
 import { defaultManifestDirectory } from "../../control-plane/declaration";
-import type { Advice } from "../../core/advice";
-import { advice, quorate } from "../../core/advice";
+import { type Advice, advice, adviceText, quorate } from "../../core/advice";
 import { countText } from "../../core/count";
 import { oneLine } from "../../core/printable";
 import type { AssessedMember, EtcdNodeView, EtcdQuorum } from "../../etcd/assessment";
@@ -78,7 +77,10 @@ export function gapsOf({ encryption = [], gaps = [] }: BackupRecord): readonly s
       ({ prefix, values }) =>
         `no archived key decrypts the ${countText(values, "value")} encrypted with ${oneLine(prefix)}; make sure that the file in ${encryptionFlag} has that key, and add its path to \`extraPaths\``,
     );
-  return [...keyless, ...gaps.map((gap) => adviceText(advice`${oneLine(gap)}; run ${quorate("doctor")} and fix the node`))];
+  return [
+    ...keyless,
+    ...gaps.map((gap) => adviceText(advice`${oneLine(gap)}; run ${quorate("doctor")} and fix the node`)),
+  ];
 }
 
 /** Checks whether a backup is dated in the future. Such a backup would sort as the newest until that date. */

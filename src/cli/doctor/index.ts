@@ -1,6 +1,5 @@
 // `quorate doctor`: diagnoses problems on live nodes. It needs no stack and no state.
 
-import { markProjectless } from "../error-hint";
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Command } from "commander";
@@ -27,15 +26,8 @@ import type { NamedDeployment } from "../../runs/doctor/deployment";
 import type { RestoreOffer } from "../../runs/doctor/restore-offers";
 import { type DeploymentDiagnosis, doctorResult } from "../../runs/doctor/result";
 import { startObservingBackups } from "../../runs/state/newest-backup";
-import {
-  type CommandContext,
-  commandName,
-  locate,
-  renderResult,
-  runCommand,
-  screenOf,
-  withLocation,
-} from "../context";
+import { type CommandContext, commandName, locate, renderResult, runCommand, screenOf, withLocation } from "../context";
+import { markProjectless } from "../error-hint";
 import { checkWritable } from "../file-errors";
 import { refuseFoundationOptions, withFoundationOptions } from "../options/foundation";
 import { withNodes } from "../options/nodes";

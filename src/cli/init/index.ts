@@ -1,7 +1,6 @@
 // `quorate init`: creates a project for an existing control plane. The project directory contains a three-line program, the
 // captured declaration and this package.
 
-import { markProjectless } from "../error-hint";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
@@ -13,6 +12,7 @@ import { askOrCancel } from "../ask-or-cancel";
 import { type CaptureOptions, prepareCapture } from "../capture";
 import { type CommandContext, hasTerminal, locate, runCommand } from "../context";
 import { nodeArguments } from "../doctor/nodes";
+import { markProjectless } from "../error-hint";
 import { withFoundationOptions } from "../options/foundation";
 import { withNodes } from "../options/nodes";
 import { type BackupChoice, type BackupOptions, backupOfFlags, offerBackup, withBackupOptions } from "./backup";

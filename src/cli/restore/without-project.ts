@@ -1,6 +1,5 @@
 // `quorate restore` with node options: derives a private project with the code of `init`, and runs the ordinary restore in it.
 
-import { markProjectless } from "../error-hint";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
@@ -18,6 +17,7 @@ import { openWithConsent } from "../backup/source-consents";
 import { prepareCapture } from "../capture";
 import { ask, type CommandContext, commandName, hasTerminal, requireConsent } from "../context";
 import { nodeArguments, nodesToExamine } from "../doctor/nodes";
+import { markProjectless } from "../error-hint";
 import { requireEmptyDirectory } from "../init";
 import type { ProjectlessOptions, RestoreOptions } from "./options";
 import { restore } from "./run";

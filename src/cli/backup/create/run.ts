@@ -1,6 +1,5 @@
 // Implements `quorate backup create`: takes one backup and reports what it contains and what it lacks.
 
-import { withFittingHint } from "../../error-hint";
 import { keylessCaNotes } from "../../../backup/create/etcd-ca-keys";
 import { realEtcdOf } from "../../../backup/create/live-snapshot";
 import { type CreatedBackup, createBackup } from "../../../backup/create/policy-backup";
@@ -22,6 +21,7 @@ import { exitCodes } from "../../../reports/text/verdict";
 import { openNodes } from "../../../runs/open/nodes";
 import type { DeclaredControlPlane } from "../../../stack/declared-control-planes";
 import { type CommandContext, listenForInterrupts, renderResult } from "../../context";
+import { withFittingHint } from "../../error-hint";
 import { resultOfError } from "../../error-result";
 import type { AcceptOptions } from "../../options/accept";
 import { planWithConsent } from "../../risk-prompt";
