@@ -836,7 +836,7 @@ export interface RollbackArgs {
   readonly pod?: pulumi.Input<string>;
   /** The file on the nodes. Required unless `pod` is set. */
   readonly file?: pulumi.Input<string>;
-  /** The live value to revert: an image tag such as v1.34.3, or --flag=value. For a file, the refusal prints the value. */
+  /** The live value to revert: an image tag such as v1.34.3, or --flag=value. For a file, the value that an earlier release printed; use `accept` instead. */
   readonly from: pulumi.Input<string>;
 }
 

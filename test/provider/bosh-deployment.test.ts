@@ -10,6 +10,7 @@ import {
   pksDeploymentName,
 } from "../../src/bosh/simulated/scenarios";
 import type { SimulatedDirector } from "../../src/bosh/simulated/simulated-director";
+import { deploy, restartDuring } from "../../src/bosh/simulated/situations";
 import { cutZonePower, restoreZonePower } from "../../src/bosh/simulated/world";
 import type { JsonObject } from "../../src/core/json";
 import { boshDeploymentResource } from "../../src/provider/bosh/deployment";
@@ -107,6 +108,24 @@ describe("the BoshDeployment resource", function () {
       expect(text).to.contain(`bosh -n -d ${pksDeploymentName} start --no-converge ${broken}`);
       expectWording(text);
       expect(writes()).to.deep.equal([]);
+    });
+
+    it("shows a risk in the preview, and takes its ID from the input accept", async () => {
+      const instance = director.deployment(pksDeploymentName).instances.find(({ group }) => group === "worker");
+      restartDuring(director, "Creating VM");
+      await accessDirectly(director).changeInstance(pksDeploymentName, {
+        instance,
+        action: "recreate",
+        scope: "one-instance",
+      });
+      director.clock.advance(600_000);
+      deploy(director, pksDeploymentName);
+      await practice.provider.create(type, await declare(), true);
+      const [id] = /unexplained-stop-\w+/.exec(practice.text()) ?? expect.fail(practice.text());
+      const outputs = await create(await declare({ accept: [id] }));
+      expect(outputs.status[`worker/${instance.id}`]).to.equal("running");
+      expect(linesWith(/^accepted risk: /)).to.have.length(1);
+      expect(linesWith(/accepts nothing/)).to.be.empty;
     });
 
     it("reports a failing process as an unhealthy resource, with a diff at the path of the process", async () => {

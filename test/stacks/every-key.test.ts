@@ -114,6 +114,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       filesFrom: "latest",
       identity: "key.txt",
       otherCluster: true,
+      accept: ["other-members-0a1b2c3d4e"],
       backupPolicy: { store: { kind: "directory", path: "/srv/backups" }, recipients: [] },
       facts: "facts.yaml",
       observe: true,
