@@ -111,7 +111,7 @@ export function runnerOf({ input }: Planning): EtcdRunnerKind<EtcdRunner> {
 }
 
 /** Returns a node's etcd observation, or undefined if it was not observed. */
-export function etcdOf(planning: Planning, node: string): EtcdObservation | undefined {
+export function etcdOf(planning: Pick<Planning, "input">, node: string): EtcdObservation | undefined {
   const isOfNode = (candidate: EtcdNodeView) => candidate.node === node;
   const view = planning.input.views.find(isOfNode) ?? planning.input.retirement?.views.find(isOfNode);
   return view?.kind === "observed" ? view.etcd : undefined;
@@ -166,7 +166,7 @@ export function databaseBytesOn(planning: Planning, node: string): number | unde
 }
 
 /** Returns the etcd version to plan for, taken from the server, the declaration or a tool. */
-export function versionOn(planning: Planning, node: string): string {
+export function versionOn(planning: Pick<Planning, "input">, node: string): string {
   const etcd = etcdOf(planning, node);
   const version = answered(etcd?.status)?.version;
   const { server, etcdctl, etcdutl } = etcd?.tools ?? {};

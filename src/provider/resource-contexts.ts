@@ -58,6 +58,7 @@ export class ResourceContexts {
       isSecret: (path) => known.some((properties) => hasSecretAt(properties, path)),
       isCancelled: this.isCancelled,
       audience: {
+        nodeOptions: requested?.nodeOptions,
         isHandWritten:
           configKeys !== undefined && isHandWritten((key) => configKeys.includes(key), ".", `${type} ${nameOf(urn)}`),
         isPulumi: configKeys !== undefined && (run === undefined || run.order.isHistoryOnly === true),

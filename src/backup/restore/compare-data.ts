@@ -29,8 +29,17 @@ export class DataComparison {
     private readonly source: EtcdRestore["source"],
   ) {}
 
-  /** @throws RecoveryError "input" if the snapshot is damaged. */
   async compare(views: readonly ObservedView[], nodes: NodeAccess): Promise<SourceComparison> {
+    try {
+      return await this.compareAll(views, nodes);
+    } catch (error) {
+      if (!isRecoveryError(error) || error.code !== "input" || this.source.kind !== "snapshot") throw error;
+      // A damaged file in the declaration must not keep `up` from starting the members.
+      return { snapshot: { revision: this.source.revision, kubeSystem: {} }, members: {} };
+    }
+  }
+
+  private async compareAll(views: readonly ObservedView[], nodes: NodeAccess): Promise<SourceComparison> {
     const { etcd, source } = this;
     const holders = views.filter(
       (view) => view.node in etcd.members && hasUsableData(view.etcd) && !isUnread(view.etcd),

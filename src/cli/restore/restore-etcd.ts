@@ -66,7 +66,11 @@ async function runPlan(
     refresh: true,
     // A name could also match another provider's resource.
     target: [site.urn],
-    restore: { controlPlane: site.resource.slice(site.resource.indexOf(" ") + 1), ...request },
+    restore: {
+      controlPlane: site.resource.slice(site.resource.indexOf(" ") + 1),
+      nodeOptions: options.derived?.nodeOptions,
+      ...request,
+    },
     adjustPreview: (result) => asRestorePreview(session, withoutLostFileErrors(result)),
   };
   const { signal, stop } = listenForInterrupts(context);

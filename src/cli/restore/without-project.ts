@@ -57,7 +57,13 @@ export async function restoreWithoutProject(
       : project.commandLine(`${quorate} ${words}`);
   const exitCode = await restore(
     { ...context, env: { ...context.env, ...project.environment } },
-    { ...options, ...consented, projectDirectory: project.folder, stack: derivedStack, derived: { command } },
+    {
+      ...options,
+      ...consented,
+      projectDirectory: project.folder,
+      stack: derivedStack,
+      derived: { command, nodeOptions: nodeArguments(given, nodes) },
+    },
   );
   const progress = project.progress();
   const mayAsk = progress === "finished" && options.yes !== true && hasTerminal(context);

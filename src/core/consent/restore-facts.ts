@@ -6,6 +6,8 @@ export interface RestoreRiskFacts {
     readonly cluster: string;
     readonly source: string;
     readonly hasQuorum: boolean;
+    /** Absent with a quorum, because clients keep writing. */
+    readonly revision: number | undefined;
     /** True if the restore was declared for an earlier outage. */
     readonly isLeftOver: boolean;
   };

@@ -23,7 +23,7 @@ export const restoreRows: Rows = {
   "discard-data": {
     meaning:
       "A restore replaces data that is newer than its source, is from another cluster, or cannot be compared with the source.",
-    facts: "the source, the cluster whose data is replaced, and whether that cluster has a quorum",
+    facts: "the source, the cluster whose data is replaced, and its revision unless it has a quorum",
     aliases: [
       {
         name: "--roll-back",

@@ -46,7 +46,12 @@ const runOrderSchema = z.object({
   shownNodes: z.array(z.string()).readonly().default([]).describe("The nodes that the steps in `shown` change."),
   digestKey: z.string().default("").describe("A key unique to this command, shared by its preview and its update."),
   restore: z
-    .object({ controlPlane: z.string(), restore: etcdRestoreSchema.optional(), files: restoreFilesSchema.optional() })
+    .object({
+      controlPlane: z.string(),
+      restore: etcdRestoreSchema.optional(),
+      files: restoreFilesSchema.optional(),
+      nodeOptions: z.string().optional(),
+    })
     .optional()
     .describe(
       "Replaces `etcd.restore` of the named ControlPlane for this run, or asks for files alone. It is not stored in the stack's state.",

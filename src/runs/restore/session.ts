@@ -21,7 +21,7 @@ export interface RestoreRequest extends SourceOptions {
   readonly filesOnly?: boolean;
   readonly files: FileMode;
   /** Set if the project was derived from the nodes. `command` completes a command such as "up", so that it works in any directory. */
-  readonly derived?: { command(words: string): string };
+  readonly derived?: { readonly nodeOptions: string; command(words: string): string };
 }
 
 export interface RestoreSession {

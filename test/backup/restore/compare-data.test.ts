@@ -1,6 +1,6 @@
 // Plans restores over a member's data, with real snapshot files and the recorded files of a killed member.
 
-import { copyFileSync, cpSync, readFileSync } from "node:fs";
+import { copyFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { expect } from "chai";
 import { DataComparison } from "../../../src/backup/restore/compare-data";
 import { directoryStore } from "../../../src/backup/stores/directory";
@@ -69,6 +69,7 @@ describe("a restore over a member's data", () => {
     );
     return {
       replaces: steps.some(({ kind }) => kind === "etcdArchiveData"),
+      starts: steps.some(({ kind }) => kind === "etcdStartMember"),
       ids: blockers.flatMap(({ risks = [] }) => risks.map((risk) => risk.id)),
       by: consents.accepted.map(({ by }) => by),
       text: blockers.map(({ message, nextStep }) => `${message}\n${nextStep}`).join("\n"),
@@ -127,6 +128,21 @@ describe("a restore over a member's data", () => {
   it("ends the consent for a stopped cluster when its quorum returns [guard: roll-back-without-every-consent]", async () => {
     const { ids: accept } = await expectRisk(allStopped(id(77)), { history });
     expect((await plan(serving(id(77)), { history, accept })).replaces).to.equal(false);
+  });
+
+  it("keeps that consent while members are archived, but not for the next outage", async () => {
+    const views = change(allStopped(id(77)), "cp-1", data({ offline: { revision: later, totalKeys: 9 } }));
+    const { ids: accept } = await expectRisk(views, { history });
+    expect((await plan(onlyFirst(views), { history, accept })).replaces).to.equal(true);
+    expect((await plan(allStopped(id(77), later), { history, accept })).replaces).to.equal(false);
+  });
+
+  it("starts stopped members although the declared snapshot is damaged", async () => {
+    writeFileSync(pathOf("bad.db"), "damaged");
+    expect(await plan(allStopped(), { history, more: { file: pathOf("bad.db") } })).to.deep.include({
+      replaces: false,
+      starts: true,
+    });
   });
 
   it("counts the objects on a stopped member's disk, and gives no count for unread data [guard: count-objects-of-unread-data]", async () => {

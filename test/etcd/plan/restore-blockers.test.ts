@@ -15,6 +15,7 @@ import {
   fields,
   healthyViews,
   id,
+  memberOf,
   membership,
   nodeNames,
   noHistory,
@@ -76,6 +77,13 @@ describe("restoreQuorum", () => {
   it("refuses to replace a stopped member whose revision is unknown [guard: restore-over-unread-data]", () => {
     const unread = [stopped, data({ offline: undefined }), service({ isPaused: true })];
     expectRefusal(restore(survivor, change(lost.with(1, healthy[1]), "cp-1", ...unread)));
+  });
+
+  it("refuses a survivor that has dropped the members that have data [guard: restore-across-fork]", () => {
+    const listing = (nodes: readonly string[]) => fields({ loggedMembers: nodes.map((node) => memberOf(node)) });
+    const views = change(lost.with(1, healthy[1]), "cp-1", stoppedAt(900), listing(names));
+    expect(restore(survivor, change(views, "cp-0", listing(names))).blockers).to.deep.equal([]);
+    expectRefusal(restore(survivor, change(views, "cp-0", listing(["cp-0"]))));
   });
 
   it("refuses to stop another cluster that is in use [guard: restore-over-other-cluster]", () => {

@@ -63,7 +63,7 @@ describe("a restore that would discard data", function () {
 
   it("keeps a survivor from another cluster's snapshot with the same IDs and a higher revision", async () => {
     await put("other");
-    await lab.writeKeys(15_000);
+    await lab.writeKeys(30_000);
     await saveSnapshot();
     const other = await status();
     await startEmpty();
@@ -76,6 +76,7 @@ describe("a restore that would discard data", function () {
     expect([own.cluster_id, own.revision < other.revision]).to.deep.equal([other.cluster_id, true]);
 
     const running = await user.expect(3, `${restoreFile()} --other-cluster`);
+    expect(running).to.contain("quorate restore --survivor node1 -n node1=");
     expect(await state()).to.equal("own");
     await host(0).run("systemctl stop etcd");
     const stopped = await user.expect(3, restoreFile());
@@ -132,7 +133,9 @@ describe("a restore that would discard data", function () {
       await writer.expectNoLoss(lab.etcdctl, lab.hosts);
     });
 
+    await put("newer");
     await onAll("systemctl stop etcd");
+    [id = ""] = idsIn(expectExit(await restore("--accept", id), 3));
     const killed = site.start([...words, "--accept", id]);
     const isArchiving = () => /^Updating[\s\S]*node3: move the old data/m.test(killed.output());
     killed.child.stdout?.on("data", () => isArchiving() && killed.child.kill("SIGKILL"));

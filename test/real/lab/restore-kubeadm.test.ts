@@ -127,7 +127,7 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
         expect(expectExit(await backUp(), 3)).to.contain("the earlier cluster");
         expect(expectExit(await restore("--roll-back"), 3)).to.contain("--files replace");
         expect(expectExit(await restore("--roll-back", "--snapshot", snapshot), 3)).to.contain("(restore-other-ca)");
-        expect(expectExit(await restore("--files", "replace"), 3)).to.contain("--roll-back");
+        expect(expectExit(await restore("--files", "replace"), 3)).to.contain("--accept discard-data-");
         expectExit(await restore("--roll-back", "--files", "replace"), 0);
         const renewTime = () => lab.kubectl("get lease cp-0 -n kube-node-lease -o jsonpath={.spec.renewTime}");
         const restoredAtMs = Date.now();

@@ -5,8 +5,11 @@ import { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
 import { confirmedBackups, observedViews } from "../../assessment";
 import type { EtcdRestore } from "../../declaration";
-import type { EtcdPlanInput } from "../../planning";
+import { clusterHeldBy, revisionHeldBy } from "../../observation";
+import { type EtcdPlanInput, versionOn } from "../../planning";
+import { isRetired } from "../../retired";
 import type { DataRelation } from "../../source-comparison";
+import { hasLearners } from "../../version";
 import {
   acceptedRevision,
   heldClusters,
@@ -106,6 +109,7 @@ function discardOf(input: EtcdPlanInput, restore: EtcdRestore, worst: HeldData, 
       cluster,
       source: source.kind === "snapshot" ? source.sha256 : `${source.node} ${clusterId}`,
       hasQuorum,
+      revision: hasQuorum ? undefined : lastingRevision(input, restore, worst),
       isLeftOver: isRestoreLeftOver(etcd, history),
     },
     details: {
@@ -120,6 +124,21 @@ function discardOf(input: EtcdPlanInput, restore: EtcdRestore, worst: HeldData, 
   const hadQuorum = consents?.names(riskWith(true)) || (isRollBack && !consents?.names(riskWith(false)));
   const name = source.kind === "survivor" ? source.node : "the snapshot";
   return { worst, message: describeLoss(worst, nodes, name, revision), risk: riskWith(isServing || hadQuorum) };
+}
+
+/** Returns the revision of the cluster's member that is archived last. It stays the same until the restore has moved all of that data. */
+function lastingRevision(input: EtcdPlanInput, { source }: EtcdRestore, { clusterId }: HeldData): number | undefined {
+  const [byName = ""] = Object.keys(input.etcd.members)
+    .filter((node) => !isRetired(input.etcd, node))
+    .sort();
+  const first = source.node ?? byName;
+  const isLast = (node: string): number =>
+    Number(hasLearners(versionOn({ input }, first)) ? node === first : !isRetired(input.etcd, node));
+  return observedViews(input.views)
+    .filter(({ etcd }) => clusterHeldBy(etcd) === clusterId)
+    .sort((a, b) => isLast(a.node) - isLast(b.node) || (a.node < b.node ? -1 : 1))
+    .map(({ node, etcd }) => revisionHeldBy(etcd) ?? input.history.sourceComparison?.members[node]?.revision)
+    .findLast((revision) => revision !== undefined);
 }
 
 function describeLoss(worst: HeldData, nodes: string, source: string, sourceRevision: number | undefined): string {

@@ -102,11 +102,19 @@ function relationOf(
   if (revision === undefined) return "unknown";
   // guard: restore-from-source-behind
   if (revision > (source.revision ?? Infinity)) return "newer";
-  // After --force-new-cluster, both sides keep the cluster ID and count their own revisions.
-  if (source.survivor !== undefined && etcd.definition.isForcingNewCluster && isAlone(etcd)) return "unknown";
+  // guard: restore-across-fork
+  if (source.survivor !== undefined && mayBeForked(source.survivor, etcd)) return "unknown";
   // guard: restore-over-uncompared-data
   if (snapshot !== undefined && !(isSameId && isSameUid)) return "unknown";
   return "contained";
+}
+
+/** A member that was emptied, or started with --force-new-cluster, keeps the cluster ID and counts its own revisions. */
+function mayBeForked(survivor: EtcdObservation, other: EtcdObservation): boolean {
+  if (isAlone(other)) return other.definition.isForcingNewCluster;
+  const listed = answered(other.members) ?? other.loggedMembers ?? [];
+  // One of two voters cannot have accepted a write without the other.
+  return isAlone(survivor) && listed.filter(({ isLearner }) => isLearner !== true).length > 2;
 }
 
 function isAlone({ members, loggedMembers }: EtcdObservation): boolean {

@@ -39,7 +39,11 @@ function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message 
   if (hasQuorum && !isRefilled) return refuseSource(planning, node, message);
   const keep = advice`; to keep the data on ${node}, start etcd on the members that have it, or run ${quorate("restore", "--survivor", node)} if too few are left`;
   const nextStep = advice`check that this is the right source${hasQuorum ? "" : keep}`;
-  return { reason: "etcd-restore-source", where: node, message, nextStep };
+  // A script takes the first action that it knows, so the actions that keep the data come before the consent.
+  const holders = restoreSources(planning).filter((other) => other.kind === "survivor" && other.node === node);
+  const keeping = isRefilled || holders.length === 0 ? [] : adviseSources(planning, holders).actions;
+  const nextActions = [{ kind: "investigate" } as const, ...keeping];
+  return { reason: "etcd-restore-source", where: node, message, nextStep, nextActions };
 }
 
 function refuseSource(
