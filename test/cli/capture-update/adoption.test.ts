@@ -30,7 +30,7 @@ describe("a cluster that was recovered outside the stack", function () {
     }
     expectExit(await run("up", "--yes"), 0);
     await site.inject(
-      ...["cp-1", "cp-2"].map((node) => ({ kind: "member-fault", node, fault: { kind: "disk-lost", node } })),
+      ...["cp-1", "cp-2"].map((node) => ({ kind: "member-fault", node, fault: { kind: "etcd-database-damaged", node } })),
     );
     expectExit(await site.project.run("up", "--yes", "-s", "other"), 0);
   });
@@ -60,7 +60,7 @@ describe("a cluster that was recovered outside the stack", function () {
   });
 
   it("is recorded by `up --accept`, which also repairs it, but not by a preview", async () => {
-    await site.inject({ kind: "member-fault", node: "cp-2", fault: { kind: "disk-lost", node: "cp-2" } });
+    await site.inject({ kind: "member-fault", node: "cp-2", fault: { kind: "etcd-database-damaged", node: "cp-2" } });
     const [{ id }] = (await result(3, "preview")).blockers[0].risks;
     expectExit(await run("preview", "--accept", id), 0);
     expectExit(await run("preview"), 3);
