@@ -1,7 +1,7 @@
 // Words an error's hint for what the command has worked on: a stack, a hand-written program, or nodes without a project.
 
-import { type Audience, adviceText } from "../core/advice";
-import { isRecoveryError } from "../core/errors";
+import type { Audience } from "../core/advice";
+import { isRecoveryError, withWordedHint } from "../core/errors";
 import type { EngineLocation } from "../stack/choose-engine";
 
 /** A command is known by its error stream, which the copies of its context share. */
@@ -22,7 +22,7 @@ export function markProjectless({ stderr }: RunningCommand, nodeOptions: string)
 
 export function withFittingHint(command: RunningCommand, error: unknown): unknown {
   if (!isRecoveryError(error) || typeof error.hint !== "object") return error;
-  return Object.assign(error, { hint: adviceText(error.hint, audienceOf(command)) });
+  return withWordedHint(error, audienceOf(command));
 }
 
 function audienceOf({ stderr }: RunningCommand): Audience {

@@ -1,7 +1,7 @@
 // Defines the project's only error type and its fixed set of codes. Expected outcomes (drift, blockers, an unhealthy cluster) are
 // values, not errors.
 
-import type { Advice } from "./advice";
+import { type Advice, type Audience, adviceText } from "./advice";
 import type { NamedRisk } from "./consent/risk";
 
 /** How far an attempt to reach a host got before it failed. */
@@ -80,6 +80,12 @@ export class RecoveryError extends Error {
 /** Checks whether a value is a RecoveryError from any copy of this module. */
 export function isRecoveryError(error: unknown): error is RecoveryError {
   return typeof error === "object" && error !== null && (error as { mark?: unknown }).mark === recoveryErrorMark;
+}
+
+/** Returns a thrown value with its hint worded for the reader. */
+export function withWordedHint(error: unknown, audience: Audience | undefined): unknown {
+  if (!isRecoveryError(error) || error.hint === undefined) return error;
+  return Object.assign(error, { hint: adviceText(error.hint, audience) });
 }
 
 function errorOf(code: ErrorCode, retriable = false) {

@@ -2,6 +2,7 @@
 
 import { systemClock } from "../adapters/system-clock";
 import { maskInVerboseLog } from "../adapters/verbose-log";
+import { withWordedHint } from "../core/errors";
 import { stringsAt } from "../core/json";
 import { isHandWritten } from "../runs/hand-written";
 import { openRecorder, type RequestedRun } from "../runs/record/recorder";
@@ -89,6 +90,11 @@ export class ResourceContexts {
     const [first, second] = [...this.reads].filter(([, read]) => read === key);
     return first === undefined || second !== undefined ? urn : first[0];
   }
+}
+
+/** Words the hint of a failed call for the resource's reader. */
+export function withHintFor<Result>({ audience }: ResourceContext, call: Promise<Result>): Promise<Result> {
+  return call.catch((error: unknown) => Promise.reject(withWordedHint(error, audience)));
 }
 
 /** Returns a function that removes the resource's secrets from a text. */

@@ -34,7 +34,7 @@ import { requireIgnored, withoutIgnored } from "./ignore-changes";
 import { initFailedError, takeDetail } from "./init-failed";
 import { checkKnown, declarationOf } from "./request-inputs";
 import type { ResourceContext, ResourceState, ResourceType } from "./resource";
-import { maskOf, nameOf, type ResourceCall, ResourceContexts, tokenOf } from "./resource-contexts";
+import { maskOf, nameOf, type ResourceCall, ResourceContexts, tokenOf, withHintFor } from "./resource-contexts";
 import { publishViews } from "./views";
 
 export interface ProviderOptions {
@@ -236,7 +236,8 @@ class Provider {
       // A quorate command prints its own line for each node.
       const showParts: ResourceContext["showParts"] =
         run === undefined ? (parts) => publishViews(request, nameOf(urn), parts, maskOf(preview)) : undefined;
-      const outputs = await type.preview(inputs.value, { ...this.contexts.open(preview), showParts });
+      const context = { ...this.contexts.open(preview), showParts };
+      const outputs = await withHintFor(context, type.preview(inputs.value, context));
       response.setProperties(structOf(wrapSecrets(outputs, withRecordedDigests(inputs, old.recorded))));
     }
     return response;
@@ -245,8 +246,10 @@ class Provider {
   private repair(type: ResourceType, call: ResourceCall): Promise<ResourceState> {
     const { recordUpdate } = this.options;
     const known = withRecordedDigests(call.inputs, call.recorded);
-    const update = async (run: RequestedRun | undefined): Promise<ResourceState> =>
-      withSecrets(await type.converge(call.inputs.value, this.contexts.open({ ...call, run })), known);
+    const update = async (run: RequestedRun | undefined): Promise<ResourceState> => {
+      const context = this.contexts.open({ ...call, run });
+      return withSecrets(await withHintFor(context, type.converge(call.inputs.value, context)), known);
+    };
     if (call.run !== undefined || recordUpdate === undefined) return update(call.run);
     return recordUpdate(call.urn, update, () => this.isCancelled);
   }

@@ -3,12 +3,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
-/** The types and names of the resources that `declareStack` repairs. A program may declare others beside them. */
+/** The types and names of the resources that `declareStack` declares and that give advice. A program may declare others beside them. */
 const configuredNames: readonly string[] = [
   "ControlPlane control-plane",
   "ControlPlane masters",
   "BoshDeployment cf",
   "BoshDeployment cluster",
+  "KubesprayRecovery recovery",
+  "ControlPlaneBackup backup",
 ];
 
 /** `hasKey` checks whether the stack's configuration has `quorate:<key>`. Without `resource`, the answer is for the whole stack. */

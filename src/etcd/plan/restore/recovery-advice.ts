@@ -7,6 +7,7 @@ import {
   bareKey,
   commandFor,
   declarationFile,
+  inProject,
   joinAdvice,
   quorate,
   settingsBelow,
@@ -58,7 +59,7 @@ const offersMax = 3;
 
 export function advisedBlocker(reason: EtcdBlockerReason, where: string, message: string, given: Advice): EtcdBlocker {
   const { text, choices, actions, risks } = given;
-  const nextStep = choices === undefined ? text : advice`${text}${settingsBelow(choices)}`;
+  const nextStep = choices === undefined ? text : advice`${text}${inProject(settingsBelow(choices))}`;
   return { reason, where, message, nextStep, nextActions: actions, ...(risks && { risks }) };
 }
 
@@ -173,12 +174,13 @@ export function adviseSources(
     replay &&
     advice`run ${commandFor(replay)}, which also recovers the writes that are only in the write-ahead log; if that is refused, `;
   const best = offers[0]?.command;
-  const command = best && advice`run ${commandFor(best)}; or `;
   const restores = [mayLackData ? restoreNewestBackup : undefined, replay, ...offers.map((offer) => offer.command)];
   const offered = describeOffers(offers);
+  const declared = advice`${alternative}${offered.text}`;
+  const ways = best ? advice`run ${commandFor(best)}${inProject(advice`; or ${declared}`)}` : declared;
   return {
     ...offered,
-    text: advice`${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${command ?? ""}${alternative}${offered.text}`,
+    text: advice`${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${ways}`,
     actions: [...offers.map(({ settings }) => editEtcd(settings)), ...restores.flatMap((restore) => restore ?? [])],
   };
 }
@@ -187,7 +189,10 @@ export function adviseSources(
 function describeOffers(offers: readonly Offer[]): Omit<Advice, "actions"> {
   const pasted = offers.filter(({ adoption }) => adoption === undefined);
   const what = pasted[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
-  const paste = advice`declare ${what} by adding these lines under ${bareKey("etcd")} in ${declarationFile}`;
+  const paste = inProject(
+    advice`declare ${what} by adding these lines under ${bareKey("etcd")} in ${declarationFile}`,
+    advice`declare ${what} with the lines that ${quorate("preview")} prints`,
+  );
   const ways = offers.map(({ title, adoption }) => (adoption ? advice`to ${title}, ${adoption.text}` : paste));
   return {
     text: joinAdvice([...new Set(ways)], "; or "),
