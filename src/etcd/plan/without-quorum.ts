@@ -19,6 +19,7 @@ import { retiredForkBlockers } from "./members/uncounted-retired";
 import { type PlanPart, refuse } from "./plan-part";
 import { memberListBlocker, startBlocker } from "./preflight";
 import { restoreQuorum } from "./restore";
+import { findUncountedCluster } from "./restore/fork-advice";
 import { isRestoredData, restoreGoal } from "./restore/goal";
 import {
   countMissingVoters,
@@ -78,7 +79,8 @@ export function refuseForeign(planning: Planning, blockers: readonly EtcdBlocker
     return refusal && { ...foreign, refusal };
   }
   const own = foreignDiskBlocker(planning, foreign);
-  const lost = own.risks === undefined ? blockers.find(({ reason }) => reason === "etcd-quorum-lost") : undefined;
+  const hasOwnRemedy = own.risks !== undefined || findUncountedCluster(planning) !== undefined;
+  const lost = !hasOwnRemedy ? blockers.find(({ reason }) => reason === "etcd-quorum-lost") : undefined;
   return { ...foreign, refusal: lost ?? own };
 }
 

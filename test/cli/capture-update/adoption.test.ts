@@ -24,13 +24,22 @@ describe("a cluster that was recovered outside the stack", function () {
     for (const [name, etcd] of Object.entries({ prod: {}, other: { restore } })) {
       fs.writeFileSync(
         stackFile(name),
-        stringify({ config: { ...config, "quorate:etcd": etcdDeclaration(etcd).etcd } }),
+        stringify({
+          config: {
+            ...config,
+            "quorate:etcd": etcdDeclaration({ ...etcd, storedSnapshots: path.join(site.project.folder, name) }).etcd,
+          },
+        }),
       );
       await site.project.initStack(name);
     }
     expectExit(await run("up", "--yes"), 0);
     await site.inject(
-      ...["cp-1", "cp-2"].map((node) => ({ kind: "member-fault", node, fault: { kind: "etcd-database-damaged", node } })),
+      ...["cp-1", "cp-2"].map((node) => ({
+        kind: "member-fault",
+        node,
+        fault: { kind: "etcd-database-damaged", node },
+      })),
     );
     expectExit(await site.project.run("up", "--yes", "-s", "other"), 0);
   });

@@ -34,6 +34,7 @@ function run({ count = 3, faults = [], member = (etcd) => etcd, recorded, etcd, 
   const world = advance(faults.reduce(injectFault, kubeadmWorld(count)), 120);
   const observations = Object.keys(controlPlane.nodes).map((name) => {
     const node = observeNode(world, name, controlPlane);
+    if (node.kind !== "observed") return node;
     // The simulated etcd does not check certificates.
     const isRejected = faults.some((fault) => fault.kind === "certificates-expired" && fault.node === name);
     const own = isRejected ? silent("certificate", "bad certificate")(valueIn(node.etcd)) : valueIn(node.etcd);
@@ -255,5 +256,46 @@ describe("a declaration that still names a host that has left etcd", () => {
       faults: [{ kind: "manifest-removed", node: "cp-1", fileName: "kube-apiserver.yaml" }],
     });
     expect(plan.steps.filter(({ kind }) => kind === "writeManifest").map(({ node }) => node)).to.deep.equal(["cp-1"]);
+  });
+});
+
+describe("a recovery that has replaced hosts at new addresses", () => {
+  /** The declaration still has the dead hosts, as members, in --etcd-servers and in the certificates. */
+  function recovered(...dead: readonly string[]): Case {
+    const { etcd, nodes: declared } = etcdDeclaration();
+    const addresses = dead.map((_node, index) => `10.0.0.9${index}`);
+    const old = dead.map((node, index) => [
+      node,
+      {
+        name: `old-${index}`,
+        peerUrl: `https://${addresses[index]}:2380`,
+        clientUrl: `https://${addresses[index]}:2379`,
+      },
+    ]);
+    const text = JSON.stringify(declared).replaceAll("--etcd-servers=", `$&https://${addresses[0]}:2379,`);
+    return {
+      faults: dead.map((node) => ({ kind: "unreachable", node, level: "connect", message: "no route" })),
+      recorded: { ...run({}).state, lastClusterId: id(77), lastApplied: undefined },
+      etcd: { members: { ...etcd.members, ...Object.fromEntries(old) } },
+      declared: { nodes: JSON.parse(text), certificates: { nodeNames: { "cp-0": addresses } } },
+    };
+  }
+
+  it("gets no write, neither before nor after its adoption", () => {
+    const { plan, ids } = run(recovered("cp-2"));
+    expect([kindsOf(plan), ids.length]).to.deep.equal([[], 1]);
+    expectWording(plan.blockers.map(({ reason, nextStep }) => `${reason}: ${nextStep}`));
+    const adopted = run({ ...recovered("cp-2"), accept: ids }).plan;
+    expect([kindsOf(adopted), acceptedOf(adopted)]).to.deep.equal([[], ["adopt-cluster by accept"]]);
+    expect(reasonsOf(adopted)).to.include.members(["former-host-declared", "etcd-member-undeclared"]);
+  });
+
+  it("cannot be adopted until most of its hosts are declared [guard: adopt-uncounted-cluster]", () => {
+    const { plan, ids } = run(recovered("cp-1", "cp-2"));
+    expect([kindsOf(plan), ids]).to.deep.equal([[], []]);
+    expectWording(plan.blockers.map(({ reason, nextStep }) => `${reason}: ${nextStep}`));
+    // The same cluster has this ID while all of its hosts are declared.
+    const accept = run({ recorded: recovered().recorded }).ids;
+    expect(acceptedOf(run({ ...recovered("cp-1", "cp-2"), accept }).plan)).to.deep.equal([]);
   });
 });

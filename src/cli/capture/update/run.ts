@@ -82,7 +82,7 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
     const matching = findings.filter((finding) => finding.severity === severity);
     if (matching.length > 0) print(title, ...matching.flatMap(renderFinding), "");
   }
-  print(...renderAccepted(accepted));
+  if (accepted.length > 0) print(...renderAccepted(accepted), "");
   if (edits.length > 0) print("Files:", ...edits.map(({ action, file }) => `  ${action} ${file}`), "");
 
   const isWritten = files !== undefined && options.previewOnly !== true;

@@ -8,6 +8,8 @@ import type { Disturbance } from "../../../core/disturbance";
 import type { Hazard } from "../../../core/gate";
 import { hostOfUrl } from "../../../core/url";
 import type { EtcdAssessment } from "../../../etcd/assessment";
+import { viewOf } from "../../../etcd/plan/assess/views";
+import { findMembership, type KnownMembership } from "../../../etcd/plan/assess/voters";
 import { observedFile } from "../../../nodes/files/readers";
 import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
@@ -17,13 +19,18 @@ import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { Step } from "../../step";
 import type { PassFacts } from "../holds/facts";
+import { noHistory } from "../propose/etcd";
 
 export function formerHostHazards(
   { etcd }: Plan,
-  { controlPlane, observations }: PassFacts,
+  { controlPlane, observations, readHistory }: PassFacts,
 ): (disturbance: Disturbance, step: Step) => readonly Hazard<Blocker>[] {
-  const former = findFormerHosts(controlPlane, etcd?.assessment);
-  const members = etcd?.assessment.quorum?.members.map(({ id }) => id) ?? [];
+  const logged = () =>
+    controlPlane.etcd &&
+    findMembership(controlPlane.etcd, observations.map(viewOf), readHistory?.() ?? noHistory).members;
+  const entries = etcd?.assessment.quorum?.members ?? logged();
+  const former = findFormerHosts(controlPlane, etcd?.assessment, entries);
+  const members = entries?.map(({ id }) => id).sort() ?? [];
   return (_disturbance, step) => {
     const node = observedNode(observations, step.node);
     if (node === undefined || former.length === 0) return [];
@@ -58,10 +65,11 @@ function hazardOf(
 export function findFormerHosts(
   { etcd }: ControlPlaneDeclaration,
   assessment: EtcdAssessment | undefined,
+  entries: KnownMembership["members"] = assessment?.quorum?.members,
 ): readonly string[] {
-  if (etcd === undefined || assessment?.quorum === undefined) return [];
-  const { quorum, members, strays } = assessment;
-  const listed = quorum.members.flatMap(({ peerUrls }) => peerUrls.map(hostOfUrl));
+  if (etcd === undefined || assessment === undefined || entries === undefined) return [];
+  const { members, strays } = assessment;
+  const listed = entries.flatMap(({ peerUrls }) => peerUrls.map(hostOfUrl));
   const hasLeft = (name: string): boolean => {
     const member = members.find(({ node }) => node === name);
     if (member === undefined || member.state === "unreachable" || member.state === "moved") return true;

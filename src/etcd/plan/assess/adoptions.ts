@@ -12,7 +12,7 @@ import { heldClusters, isRestoreLeftOver, recordOf, uniqueNameOf } from "./clust
 import { originToRecord } from "./emptied";
 import { type ClusterFacts, compareServing, type Difference, findForeignCluster } from "./foreign-cluster";
 import { findQuorum } from "./quorum";
-import { servingClusters } from "./votes";
+import { servingClusters, uncountedServers } from "./votes";
 
 export interface Adoption {
   readonly risk: Risk<"adopt-cluster" | "adopt-emptied" | "adopt-revision" | "keep-cluster">;
@@ -64,6 +64,9 @@ function adoptStopped(facts: ClusterFacts, clusterId: MemberId, hasRival: boolea
     if (!hasRival || clusterId !== history.lastClusterId) return undefined;
     return { ...cluster, risk: riskOf(facts, cluster, undefined, undefined), record: { ...record, isAdopted: true } };
   }
+  // The cluster serves with hosts that the stack does not know, so the declaration is older than the cluster.
+  // guard: adopt-uncounted-cluster
+  if (uncountedServers(etcd, holders).length > 0) return undefined;
   const isRunning = holders.some((view) => view.etcd.service.hasProcess);
   if (hasRival || (nodes.length < majorityOf(Object.keys(etcd.members).length) && !isRunning)) return undefined;
   const { createdAtSeconds, directoryMarks: marks } = holders[0]?.etcd.data ?? {};

@@ -68,6 +68,15 @@ export function forkBlocker(planning: Planning): EtcdBlocker {
 
 /** Returns the blocker for another cluster that only the disks show. */
 export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }: ForeignCluster): EtcdBlocker {
+  const message = `etcd's data on ${nodes.join(", ")} differs from the stack's record: ${evidence}`;
+  const uncounted = findUncountedCluster(planning);
+  if (uncounted !== undefined) {
+    const capture = quorate("capture", "--force", "--stack", "STACK", "--inventory", "FILE");
+    return advisedBlocker("etcd-forked", nodes[0] ?? "", `${message}; ${uncounted.fact}`, {
+      text: advice`too few of its hosts are declared to adopt it: declare the current hosts with ${capture}, then run ${quorate("preview")}`,
+      actions: [{ kind: "investigate" }],
+    });
+  }
   const unused = unusedDataOf(planning).find(({ isOwn }) => isOwn);
   const restore = { ...(unused ? restoreOf(unused) : restoreNewestBackup), rollBack: true };
   const source = unused ? describeUnused(unused) : "the backup policy's newest backup";
@@ -84,7 +93,7 @@ export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }
   return advisedBlocker(
     kind === "behind" ? "etcd-revision-went-back" : "etcd-forked",
     nodes[0] ?? "",
-    `etcd's data on ${nodes.join(", ")} differs from the stack's record: ${evidence}`,
+    message,
     adoption === undefined
       ? back
       : {

@@ -26,7 +26,7 @@ import { heldClusters, isClusterInUse, isForeign } from "../assess/cluster-ident
 import { minimumRevisionOf } from "../assess/minimum-revision";
 import { restoreOf, unusedDataOf } from "../assess/unused-data";
 import { findMembership, isNewMachine } from "../assess/voters";
-import { type AdoptionAdvice, adviseAdoption } from "./adoption-advice";
+import { type AdoptionAdvice, adviseAdoption, adviseOnRecovered } from "./adoption-advice";
 import { adviseOnLostData } from "./lost-data-advice";
 import {
   identityOf,
@@ -109,6 +109,8 @@ export function adviseRecovery(planning: Planning): Advice {
           actions: [...rollBackActions(planning), { kind: "investigate" }, ...lost.restores],
         };
   if (away.length === 0) return sources;
+  const recovered = adviseOnRecovered(planning, away);
+  if (recovered !== undefined) return recovered;
   const first = adviseBringBack(planning, away);
   return {
     ...sources,
