@@ -138,7 +138,7 @@ async function runAndPrint(
       "",
       ...renderResultBody(isPreview ? result : withoutPreviewed(result, before), screen),
       ...diff,
-      ...(isLastOutput || !deployment.succeeded ? renderNextStep(result, screen) : []),
+      ...(isLastOutput ? renderNextStep(result, screen) : []),
       ...renderVerdict(result, screen),
     ];
     writeControls(context.stdout, `${lines.join("\n")}\n`);

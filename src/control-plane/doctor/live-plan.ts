@@ -32,6 +32,7 @@ export function planLive(
 
 /** The refusal of a change is no fault: the component may work. `findFileFaults` reports the files that differ. */
 function reportsFault({ reason, where }: Blocker, controlPlane: ControlPlaneWithRoles): boolean {
+  if (reason === "former-host-declared" || reason === "etcd-data-moved") return false;
   if (reason === "etcd-pod-undeclared") return !declaresEtcdPod(controlPlane, where);
   return (
     !reason.startsWith("file-") &&

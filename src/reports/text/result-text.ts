@@ -87,12 +87,16 @@ function isUnexplainedFailure({ exitCode, messages, nodes }: RunResult): boolean
 }
 
 /** Renders the step to take first, unless the body leaves no doubt: it has only this step, or only a plan. */
-export function renderNextStep({ next, findings, blockers }: RunResult, screen: Screen = {}): readonly string[] {
+export function renderNextStep(
+  { command, next, findings, blockers }: RunResult,
+  screen: Screen = {},
+): readonly string[] {
   if (next === undefined) return [];
   const text = adviceText(next.nextStep);
   const advised = [...findings.filter(({ severity }) => severity === "fault"), ...blockers];
   const shown = advised.flatMap(({ nextStep }) => (nextStep === undefined ? [] : adviceText(nextStep)));
-  if (shown.every((other) => other === text)) return [];
+  const isMissing = command === "doctor" && advised.length > 0 && shown.length === 0;
+  if (!isMissing && shown.every((other) => other === text)) return [];
   const [instruction = "", ...lines] = text.split("\n");
   const brief = lines.length > 0 && shown.includes(text) ? `${instruction} (see above)` : text;
   const subject = [next.where, next.code].filter(Boolean).join(", ");

@@ -21,7 +21,7 @@ import { type Finding, fault, hasFault, note, shellDeniedCode } from "../../core
 import { pendingCode } from "../../core/inconclusive-codes";
 import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
-import type { Situation } from "../../core/next-step";
+import { isAboutData, type Situation } from "../../core/next-step";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { findDisagreements } from "../../etcd/disagreements";
 import { answered } from "../../etcd/observation";
@@ -181,12 +181,17 @@ async function examineUndeclared(
     history,
   );
   const found = [...causes, ...findFileFaults(controlPlane, observations, causes)];
+  // Without a declaration, a refusal that a cause explains says nothing that helps.
+  const blockers = livePlan.blockers.filter(
+    (blocker) =>
+      isAboutData(blocker) || found.some(({ kind, where }) => kind === blocker.reason && where === blocker.where),
+  );
   return {
     observations,
     manifestDirectory: controlPlane.manifestDirectory,
     hasEtcd: etcd.kind !== "none",
     causes: withPlanAdvice(found, observations, livePlan),
-    planned: { blockers: livePlan.blockers, repair: isOfStack && found.some(isFault) ? seeRepairs : undefined },
+    planned: { blockers, repair: isOfStack && found.some(isFault) ? seeRepairs : undefined },
     remarks: [...events, ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd, observations))],
     offers,
     declarable: needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,

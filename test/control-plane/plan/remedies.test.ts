@@ -51,6 +51,9 @@ describe("the advice for lost data and replaced CAs", () => {
         expect(steps).to.deep.equal([]);
         expect(blockers.map(({ reason }) => reason)).to.include("certificates-ca-replaced");
         expect(JSON.stringify(blockers)).not.to.contain("restore-pki");
+        expect(blockers.filter(({ reason, risks }) => reason === "certificates-ca-replaced" && risks)).to.deep.equal(
+          [],
+        );
         expect(next.nextActions[0]).to.include({ kind: "restore", files: "replace" });
         expect(/`quorate [^`]*`/.exec(next.nextStep)[0]).to.match(/quorate restore .*--files replace/);
         expectWording(blockers.map(({ reason, nextStep }) => `${reason}: ${nextStep}`));

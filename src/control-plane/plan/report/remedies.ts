@@ -58,7 +58,8 @@ export function withoutSymptomRemedies(findings: readonly Finding[], blockers: r
 
 function withRemedy(blocker: Blocker, remedy: Remedy | undefined): Blocker {
   if (remedy === undefined) return blocker;
-  const { snippet: _snippet, ...rest } = blocker;
+  // A prompt must not offer a consent that the advice no longer names.
+  const { snippet: _snippet, risks: _risks, ...rest } = blocker;
   return { ...rest, ...remedy };
 }
 
@@ -71,7 +72,7 @@ function sudoRemedy(blocker: Blocker, { observations }: Facts): Remedy | undefin
   return { nextStep: sudoNextStep, nextActions };
 }
 
-/** A restore does not help if enough members have their data, and a fault of the kubelet or the runtime keeps them from starting. */
+/** A restore does not help if enough members have their data, and a fault of the host, runtime or kubelet keeps them from starting. */
 function startRemedy({ reason }: Blocker, { etcd, obstacles = [] }: Plan, { observations }: Facts): Remedy | undefined {
   const state = etcd?.assessment.clusterState;
   if (reason !== "etcd-quorum-lost" || state?.kind !== "quorum-lost" || etcd?.boot.runner.kind !== "static-pod")
@@ -83,7 +84,7 @@ function startRemedy({ reason }: Blocker, { etcd, obstacles = [] }: Plan, { obse
   };
   const causes = obstacles
     .map(({ cause }) => cause)
-    .filter(({ about }) => about === "kubelet" || about === "runtime")
+    .filter(({ about }) => about === "host" || about === "kubelet" || about === "runtime")
     .filter(({ where }) => hasData(where) && !wholeNodes.includes(where));
   const nodes = new Set([...wholeNodes, ...causes.map(({ where }) => where)]);
   const [first] = causes;
