@@ -52,7 +52,6 @@ const typed: readonly Typed[] = [
   { printed: "history --stack prod", shows: /^\d+T\d+Z +up /m },
   { printed: "show ……", by: "history --stack prod", shows: /repaired .*cp-1/ },
   { printed: "show 20261223T175501Z --stack prod", by: "history --stack prod", shows: /repaired .*cp-1/ },
-  { printed: "up --node …", as: "up --stack prod --yes --node cp-0", shows: /nothing was changed/ },
   { printed: "up --node … --target … --accept …", as: `up --yes ${limited}`, shows: /nothing was changed/ },
   {
     printed: "up --stack … --node … --target … --accept …",

@@ -99,7 +99,10 @@ describe("saved episodes", () => {
   it("are rejected as drills, with the command that runs them", () => {
     const [file = expect.fail("no file")] = findDrills(join(folder, "two-masters-gone.yaml"));
     const open = () => openDrills(file, { isScripted: true, parameters: {}, seed: "any" });
-    expect(open).to.throw().with.property("hint").that.contains("quorate rehearse");
+    expect(open)
+      .to.throw()
+      .with.property("hint")
+      .that.matches(/quorate rehearse/);
     expectError(open, "input");
   });
 

@@ -161,11 +161,10 @@ export function adviseSources(
       : "";
     return { text: advice`${text}${salvage}`, actions: [{ kind: "investigate" }, restoreNewestBackup] };
   }
-  const identity = identityOf(planning);
   const minimumRevision = minimumRevisionOf(planning.input.etcd, planning.input.history) ?? 0;
   const mayLackData = sources.every(
     ({ kind, clusterId, revision = 0 }) =>
-      kind === "serving" && (isForeign(identity, clusterId) || revision < minimumRevision),
+      kind === "serving" && (isForeign(identityOf(planning), clusterId) || revision < minimumRevision),
   );
   // The plan does not open the policy's store.
   const newer = sources[0]?.kind === "snapshot" ? advice`${quorate("backup", "list")} shows newer data` : undefined;
@@ -191,10 +190,8 @@ export function adviseSources(
 function describeOffers(offers: readonly Offer[]): Omit<Advice, "actions"> {
   const pasted = offers.filter(({ adoption }) => adoption === undefined);
   const what = pasted[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
-  const paste = inProject(
-    advice`declare ${what} by adding these lines under ${bareKey("etcd")} in ${declarationFile}`,
-    advice`declare ${what} with the lines that ${quorate("preview")} prints`,
-  );
+  const lines = advice`by adding these lines under ${bareKey("etcd")} in ${declarationFile}`;
+  const paste = advice`declare ${what} ${inProject(lines, advice`with the lines that ${quorate("preview")} prints`)}`;
   const ways = offers.map(({ title, adoption }) => (adoption ? advice`to ${title}, ${adoption.text}` : paste));
   return {
     text: joinAdvice([...new Set(ways)], "; or "),
