@@ -16,6 +16,7 @@ import { fileTruths } from "./file-truth";
 import { justifiedRefusals } from "./oracle";
 import { type DeclaredCluster, healthyVoterNames, isQuorate, trueCluster, trueGroup } from "./truth";
 import type { Violation } from "./violation";
+import { workingParts } from "./working";
 
 export interface UpEnd {
   readonly kind: "restored" | "refused" | "stuck";
@@ -86,6 +87,15 @@ export const nodeReasons: Readonly<Partial<Record<BlockerReason, IsGiven>>> = {
         ),
       ),
     ),
+  "last-working-copy": (world, node, { controlPlane }) => {
+    const peers = workingParts(world, world.etcd === undefined ? "" : trueGroup(world.etcd)).filter((part) => {
+      const peer = nodeOf(world, part.node);
+      return part.node !== node && unreachableReason(peer) === undefined && peer.unseen.containers === undefined;
+    });
+    return Object.keys(controlPlane.nodes[node]?.staticPods ?? {}).some(
+      (pod) => !peers.some(({ name }) => name === pod),
+    );
+  },
   "etcd-data-empty": (world, node, { controlPlane }) =>
     controlPlane.etcd === undefined && memberOn(world, node)?.data.kind === "none",
   "etcd-data-unknown": (world, node, { controlPlane }) =>

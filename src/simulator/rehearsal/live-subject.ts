@@ -13,6 +13,7 @@ import { type EtcdStep, isEtcdStep } from "../../etcd/steps";
 import { settle } from "../../etcd/world/boot";
 import type { RehearsalSummary } from "../../reports/rehearsal";
 import { worldOfMembers } from "../bare-nodes";
+import { withConsentKeys, withOwnIds } from "../copy/consents";
 import { copyNodes } from "../copy/nodes";
 import { isFullyModelled } from "../world";
 import { type NodeOptions, type NodeRehearsal, rehearse } from "./node-rehearsal";
@@ -35,7 +36,8 @@ export async function rehearseLive(given: PlannerInput, options: NodeOptions = {
   );
   const real = planOnce({ ...given, observations });
   let differences: readonly string[] = ["the nodes declare neither services nor etcd, and only those can be simulated"];
-  for (const { subject, world } of copiesOf(given, real)) {
+  for (const copy of copiesOf(given, real)) {
+    const { subject, world } = withOwnIds(copy, real);
     differences = compare(real, planOf(subject, world), isFullyModelled(world));
     if (differences.length > 0) continue;
     const sample = { casesMax: isFullyModelled(world) ? casesMax.whole : casesMax.members, seed: "live" };
@@ -46,10 +48,8 @@ export async function rehearseLive(given: PlannerInput, options: NodeOptions = {
 
 /** Returns the simulated copies of the nodes to try, the most complete copy first. */
 function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalSetup[] {
-  const { controlPlane: declared, observations, history, request, ...scope } = given;
-  // A copy has other file times, so the risk would have another ID there.
-  const isSeveralAccepted = real.accepted?.some(({ kind, by }) => kind === "several-down" && by === "accept");
-  const controlPlane = isSeveralAccepted ? { ...declared, repairSeveral: true } : declared;
+  const { controlPlane: _declared, observations, history, request, ...scope } = given;
+  const controlPlane = withConsentKeys(given, real);
   const { backups: _backups, directory: _directory, ...recorded } = history;
   // A run that follows a crash must not stop at "a restore is not needed".
   const known = { ...recorded, ...scope, ...(request === "files" && { request }) };
