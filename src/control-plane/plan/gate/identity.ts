@@ -13,11 +13,10 @@ export function identityHazards(plan: Plan, facts: PassFacts): (disturbance: Dis
   return (_disturbance, step) => [...onForeignCluster(plan, step), ...withReplacedKeys(plan, facts, step)];
 }
 
-/** Returns the steps on such nodes that disturb nothing, but only prepare or await a refused change. A snapshot is still saved. */
-export function idleSteps(plan: Plan, facts: PassFacts): readonly Step[] {
-  return plan.steps
-    .filter((step) => isWait(step) || step.kind === "reloadUnits" || step.kind === "settleFiles")
-    .filter((step) => onForeignCluster(plan, step).length + withReplacedKeys(plan, facts, step).length > 0);
+/** Checks for a step on such a node that disturbs nothing, but only prepares or awaits a refused change. A snapshot is still saved. */
+export function isIdle(step: Step, plan: Plan, facts: PassFacts): boolean {
+  if (!isWait(step) && step.kind !== "reloadUnits" && step.kind !== "settleFiles") return false;
+  return onForeignCluster(plan, step).length + withReplacedKeys(plan, facts, step).length > 0;
 }
 
 /** Only the nodes that still have the recorded cluster's data are repaired. */

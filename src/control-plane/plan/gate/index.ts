@@ -11,7 +11,7 @@ import { restoreHazards } from "../restore/hazards";
 import { dataSwitchHazards } from "./data-switch";
 import { formerHostHazards } from "./former-hosts";
 import type { HazardSource } from "./hazards";
-import { identityHazards, idleSteps } from "./identity";
+import { identityHazards, isIdle } from "./identity";
 import { keyHazards } from "./keys";
 import { awaits } from "./node";
 import { standingOf } from "./standing";
@@ -31,7 +31,7 @@ const hazardSources: readonly HazardSource[] = [
 
 // guard: gate
 export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
-  const idle = idleSteps(plan, facts);
+  const idle = plan.steps.filter((step) => isIdle(step, plan, facts));
   if (plan.steps.every(isWait)) return { steps: idle };
   const finders = hazardSources.map((source) => source(plan, facts));
   const postponed = new Set<Step>();
