@@ -159,14 +159,20 @@ export async function diagnose(
   const summary = doctorResult(observations, findings, seen, nodes.manifestDirectory, compare?.(observations));
   const result = {
     ...summary,
-    findings: allWorded(summary.findings, audience),
-    ...(next && { next: worded(next, audience) }),
+    findings: allWorded(summary.findings, audience).map(withoutSnippet),
+    ...(next && { next: withoutSnippet(worded(next, audience)) }),
     seconds,
     ...knownFields({ backup: oldestBackup(stored) }),
     ...(Object.keys(details).length > 0 && { details }),
   };
   const offers = isSupported ? clusters.flatMap((cluster) => cluster.offers ?? []) : [];
   return { result, observations, declarable, offers };
+}
+
+/** A result has the lines to paste only in `nextStep`. */
+function withoutSnippet<Item extends object>(item: Item & { readonly snippet?: unknown }): Omit<Item, "snippet"> {
+  const { snippet: _snippet, ...rest } = item;
+  return rest;
 }
 
 /** Writes the report and the bundle, if requested. Their code is loaded on demand. */

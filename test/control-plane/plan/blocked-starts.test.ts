@@ -34,7 +34,7 @@ describe("a required unit that does not exist", () => {
   const adviceFor = (unit: string) => {
     const missingRequirement = { unit, files: ["/etc/a.conf"] };
     const units = [{ ...steady, name: "kubelet", state: "inactive (dead)", missingRequirement }];
-    return find({ change: down("kubelet"), clues: { units } })[0].nextStep;
+    return find({ change: down("kubelet"), clues: { units } })[0].nextStep.toString();
   };
 
   it("is the only one that the printed command removes, unless it is a mount", () => {

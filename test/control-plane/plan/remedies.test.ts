@@ -21,7 +21,7 @@ function planAfter(count: number, faults: readonly Fault[], recorded = {}) {
   const observe = (world) => nodes.slice(0, count).map((node) => observeNode(world, node, controlPlane));
   const healthy = kubeadmWorld(count);
   const planner = new Planner({ controlPlane, recorded: {}, listSnapshots: () => ({ backups: [] }) });
-  const history = { ...planner.settle(planner.plan(observe(healthy))), ...recorded, backups: [] };
+  const history = { ...planner.memory.settle(planner.plan(observe(healthy))), ...recorded, backups: [] };
   const input = { controlPlane, history, observations: observe(advance(faults.reduce(injectFault, healthy), 120)) };
   const plan = planOnce(input);
   return { ...plan, input, next: chooseNextStep({ blockers: plan.blockers, findings: [] }) };
