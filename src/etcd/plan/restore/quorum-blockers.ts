@@ -15,6 +15,7 @@ import { adviseOnRetired } from "../members/uncounted-retired";
 import { firstNode } from "../plan-part";
 import { adviseAdoption } from "./adoption-advice";
 import { findForcedMember, findUncountedCluster } from "./fork-advice";
+import { hasUsableData } from "./held-data";
 import { adviseOnLostData } from "./lost-data-advice";
 import {
   type Advice,
@@ -90,6 +91,13 @@ export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }
           actions: [...rollBackActions(planning), { kind: "investigate" }],
         };
   const adoption = adviseAdoption(planning, nodes[0]);
+  // guard: advise-roll-back-over-restored-data
+  if (adoption !== undefined && away.length === 0 && nodes.some((node) => mayBeRestored(planning, node)))
+    return advisedBlocker("etcd-forked", nodes[0] ?? "", message, {
+      text: advice`if the cluster was restored since the last \`up\`, this is its newest data: to keep it, ${adoption.text}; only ${withoutActions(back.text)}`,
+      actions: [{ kind: "investigate" }],
+      risks: adoption.risks,
+    });
   return advisedBlocker(
     kind === "behind" ? "etcd-revision-went-back" : "etcd-forked",
     nodes[0] ?? "",
@@ -102,6 +110,13 @@ export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }
           risks: adoption.risks,
         },
   );
+}
+
+/** A restored cluster has a new ID, and its log does not start with the cluster's creation. */
+function mayBeRestored(planning: Planning, node: string): boolean {
+  const etcd = etcdOf(planning, node);
+  if (etcd === undefined || !hasUsableData(etcd) || etcd.data.createdAtSeconds !== undefined) return false;
+  return clusterHeldBy(etcd) !== planning.input.history.lastClusterId;
 }
 
 /** Returns advice if a different cluster is serving and the declared cluster can still be started without a restore. */
