@@ -139,7 +139,9 @@ export function planCertificates(
   const isModeled = self !== undefined && (isSetUp || Object.keys(issued.entries).length === 0);
   const faultyAt = (seconds: number) => {
     const found = [
-      ...findFaultyCertificates(wanted, judged, seconds, (path) => readAt(node, path)),
+      ...findFaultyCertificates(wanted, judged, seconds, (path) => readAt(node, path)).filter(
+        ({ path }) => !isRestored(issued.entries[path]?.authority),
+      ),
       ...(isModeled ? findMissingCertificates(judged, self, models, isSetUp) : []),
       ...findExpiringCas(wanted, judged, seconds),
     ].filter(({ path, fault }) => declared !== undefined || (path in issued.entries && isRejected(fault)));

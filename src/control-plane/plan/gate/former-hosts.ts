@@ -34,8 +34,10 @@ export function formerHostHazards(
   return (_disturbance, step) => {
     const node = observedNode(observations, step.node);
     if (node === undefined || former.length === 0) return [];
+    // A node that answers may be moving to its declared address.
+    const own = [step.node, hostOfUrl(controlPlane.etcd?.members[step.node]?.peerUrl ?? "")];
     const returning = ({ live, written }: Rewrite) =>
-      former.filter((host) => names(written, host) && !names(live, host));
+      former.filter((host) => !own.includes(host) && names(written, host) && !names(live, host));
     const rewrite = rewritesOf(step, node, controlPlane).find((candidate) => returning(candidate).length > 0);
     // guard: write-former-host
     if (rewrite !== undefined) return [hazardOf(step.node, rewrite.subject, returning(rewrite), members)];

@@ -20,24 +20,28 @@ export function isIdle(step: Step, plan: Plan, facts: PassFacts): boolean {
 }
 
 /** Only the nodes that still have the recorded cluster's data are repaired. */
-// guard: change-foreign-cluster
 function onForeignCluster({ etcd, blockers }: Plan, step: Step): Hazards {
   if (etcd?.foreign === undefined) return [];
   const { ownNodes, refusal } = etcd.foreign;
-  if (ownNodes.includes(step.node) || (ownNodes.length > 0 && isEtcdStep(step) && etcd.chain.includes(step))) return [];
-  return blockers.some(({ reason }) => reason === refusal.reason) ? alreadyReported : [{ refusal }];
+  const isOfOwnCluster =
+    ownNodes.includes(step.node) || (ownNodes.length > 0 && isEtcdStep(step) && etcd.chain.includes(step));
+  // guard: change-foreign-cluster
+  if (!isOfOwnCluster)
+    return blockers.some(({ reason }) => reason === refusal.reason) ? alreadyReported : [{ refusal }];
+  return [];
 }
 
 /**
  * A process that restarts would load a replaced CA and reject its clients. A node whose CAs could not be checked is not changed either.
  * The plan already has a blocker for both.
  */
-// guard: hold-for-replaced-ca
 function withReplacedKeys({ blockers }: Plan, { observations }: PassFacts, step: Step): Hazards {
   const isReplaced = blockers.some(
     ({ reason, where }) => reason === "certificates-ca-replaced" && (where === step.node || isEtcdStep(step)),
   );
   const node = observedNode(observations, step.node);
   const isUnchecked = node?.certificates !== undefined && [node.certificates.kind, node.host.kind].includes("unknown");
-  return isReplaced || isUnchecked ? alreadyReported : [];
+  // guard: hold-for-replaced-ca
+  if (isReplaced || isUnchecked) return alreadyReported;
+  return [];
 }

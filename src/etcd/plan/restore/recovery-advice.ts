@@ -15,11 +15,10 @@ import {
 import { type NextAction, type RestoreAction, restoreNewestBackup } from "../../../core/next-action";
 import type { SettingsChoice } from "../../../core/settings-text";
 import { observedViews } from "../../assessment";
-import { idsRestoredUnder, offeredRestoreNames, restoreFileName } from "../../cluster-id";
 import type { EtcdRestore } from "../../declaration";
 import type { EtcdBlocker, EtcdBlockerReason } from "../../etcd-plan";
 import { isSameId, type MemberId } from "../../member-id";
-import { answered, clusterHeldBy, revisionHeldBy } from "../../observation";
+import { revisionHeldBy } from "../../observation";
 import type { Planning } from "../../planning";
 import { settingsOf } from "../../planning";
 import { heldClusters, isClusterInUse, isForeign } from "../assess/cluster-identity";
@@ -36,6 +35,7 @@ import {
   type SnapshotSource,
   type SurvivorSource,
   servingSources,
+  unusedRestoreName,
 } from "./sources";
 
 export interface Advice {
@@ -264,21 +264,6 @@ function offerRestore(planning: Planning, source: SurvivorSource | SnapshotSourc
   const restore: EtcdRestore = { name, source: { kind: "survivor", node: source.node } };
   const command = commandFor({ kind: "survivor", node: source.node });
   return { title: `from ${source.node}, ${held}${other}`, settings: { ...consents, restore }, command };
-}
-
-/** Returns a restore name that does not appear in the declaration, in the stack's state or on any node. */
-function unusedRestoreName(planning: Planning): string {
-  const { etcd, history } = planning.input;
-  const views = observedViews(planning.input.views);
-  const held = views.flatMap((view) => clusterHeldBy(view.etcd) ?? []);
-  const files = views.flatMap((view) => answered(view.etcd.snapshots)?.files ?? []);
-  const isUsed = (name: string): boolean =>
-    [etcd.restore?.name, history.lastRestore].includes(name) ||
-    files.some(({ path }) => path.endsWith(`/${restoreFileName({ name })}`)) ||
-    idsRestoredUnder(etcd, name).some((id) => held.includes(id) || isSameId(id, history.lastClusterId));
-  const names = offeredRestoreNames(identityOf(planning).id ?? held[0]);
-  const lastUsed = names.map(isUsed).lastIndexOf(true);
-  return names[lastUsed + 1] ?? `restore-${Math.floor(Math.max(0, ...views.map(({ timeSeconds }) => timeSeconds)))}`;
 }
 
 /** A restore from a survivor uses only its database. If etcd rejects that database, it may be far behind the member's log. */

@@ -2,6 +2,7 @@
 
 import { basename } from "node:path";
 import { backupFileName, type EtcdBackup, type EtcdQuorum, observedViews } from "../../assessment";
+import { idsRestoredUnder, offeredRestoreNames, restoreFileName } from "../../cluster-id";
 import { isSameId, type MemberId } from "../../member-id";
 import { answered, clusterHeldBy, type EtcdObservation, revisionHeldBy } from "../../observation";
 import { canRun, type Planning } from "../../planning";
@@ -145,4 +146,19 @@ function insertByAge(
     merged.splice(merged.map(isAtLeastAsNew).lastIndexOf(true) + 1, 0, source);
   }
   return merged;
+}
+
+/** Returns a restore name that does not appear in the declaration, in the stack's state or on any node. */
+export function unusedRestoreName(planning: Planning): string {
+  const { etcd, history } = planning.input;
+  const views = observedViews(planning.input.views);
+  const held = views.flatMap((view) => clusterHeldBy(view.etcd) ?? []);
+  const files = views.flatMap((view) => answered(view.etcd.snapshots)?.files ?? []);
+  const isUsed = (name: string): boolean =>
+    [etcd.restore?.name, history.lastRestore].includes(name) ||
+    files.some(({ path }) => path.endsWith(`/${restoreFileName({ name })}`)) ||
+    idsRestoredUnder(etcd, name).some((id) => held.includes(id) || isSameId(id, history.lastClusterId));
+  const names = offeredRestoreNames(identityOf(planning).id ?? held[0]);
+  const lastUsed = names.map(isUsed).lastIndexOf(true);
+  return names[lastUsed + 1] ?? `restore-${Math.floor(Math.max(0, ...views.map(({ timeSeconds }) => timeSeconds)))}`;
 }
