@@ -70,9 +70,10 @@ export class ClusterMemory {
 
   /** Returns the UID or the creation time to record after a refresh, if the state has a cluster without one. */
   adoptIdentity(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
-    const { lastRevision, lastKubeSystem } = this.options.recorded;
+    const { lastRevision, lastKubeSystem, lastCreatedBySeconds } = this.options.recorded;
+    const isComplete = lastKubeSystem !== undefined && lastCreatedBySeconds !== undefined;
     const isDoubtful = plan.drifts.length + plan.blockers.length > 0 || this.known.isAdopted === true;
-    if (lastRevision === undefined || lastKubeSystem !== undefined || isDoubtful) return {};
+    if (lastRevision === undefined || isComplete || isDoubtful) return {};
     return this.identityOf(plan);
   }
 

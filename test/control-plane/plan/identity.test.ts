@@ -130,6 +130,15 @@ describe("a cluster that is not the recorded one", () => {
       }),
     ],
     [
+      "was emptied and is down, and the state has only a UID [guard: trust-disk-younger-than-its-manifests]",
+      "adopt-emptied",
+      () => {
+        const { state } = run({ count: 1, member: fields({ kubeSystem: { uid: oldUid } }) });
+        const recorded = { ...state, lastCreatedBySeconds: undefined };
+        return { count: 1, faults: down("cp-0"), recorded, member: data({ createdAtSeconds: 4_000_000_000 }) };
+      },
+    ],
+    [
       "was installed again, and has got the old CA back [guard: trust-disk-created-under-other-ca]",
       "adopt-emptied",
       () => underOtherCa(8_640_310),

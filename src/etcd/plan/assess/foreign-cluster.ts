@@ -29,7 +29,7 @@ export function findForeignCluster(facts: ClusterFacts): ForeignCluster | undefi
     .map((view) => {
       const quorum =
         serving.find(({ nodes }) => nodes.includes(view.node)) ?? serving.find((group) => listsMember(group, view));
-      const difference = quorum === undefined ? compareDisk(facts, view.etcd) : compareServing(facts, quorum);
+      const difference = quorum === undefined ? compareDisk(facts, view) : compareServing(facts, quorum);
       return { node: view.node, isServing: quorum !== undefined, difference };
     });
   const ownNodes = holders.filter(({ difference }) => difference === undefined).map(({ node }) => node);
@@ -61,7 +61,7 @@ export function compareServing(facts: ClusterFacts, quorum: EtcdQuorum): Differe
   );
 }
 
-function compareDisk(facts: ClusterFacts, member: EtcdObservation): Difference | undefined {
+function compareDisk(facts: ClusterFacts, { etcd: member, apiServerSinceSeconds = Infinity }: ObservedView): Difference | undefined {
   const { data, settings } = member;
   // The declared directory says nothing about a member that uses another one.
   if (((settings?.running ?? settings?.configured)?.dataDirectory ?? data.directory) !== data.directory)
@@ -78,6 +78,11 @@ function compareDisk(facts: ClusterFacts, member: EtcdObservation): Difference |
   // guard: trust-disk-created-under-other-ca
   if (facts.history.lastCreatedBySeconds === undefined && wasCreatedUnderOtherCa(member))
     return { kind: "emptied", evidence: `${started}, with the certificates of another CA` };
+  // An earlier release recorded only the UID, which a disk does not show.
+  const hasOnlyUid = facts.history.lastKubeSystem !== undefined && facts.history.lastCreatedBySeconds === undefined;
+  // guard: trust-disk-younger-than-its-manifests
+  if (hasOnlyUid && createdAtSeconds - apiServerSinceSeconds > installSeconds)
+    return { kind: "emptied", evidence: `${started}, long after the API server was set up` };
   return compareRevision(revisionHeldBy(member), lastRevision);
 }
 
