@@ -32,7 +32,7 @@ interface Advised {
   readonly snippet?: Snippet | undefined;
 }
 
-export type Worded<Item> = {
+type Worded<Item> = {
   [Key in keyof Item]: Key extends "nextStep" ? Exclude<Item[Key], AdviceParts> : Item[Key];
 };
 

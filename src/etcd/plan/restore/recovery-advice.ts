@@ -156,11 +156,10 @@ export function adviseSources(
   if (offers.length === 0) {
     const text = advice`run ${commandFor(restoreNewestBackup)} to restore the backup policy's newest backup, or ${quorate("restore", "--snapshot", "FILE")}`;
     const isDamaged = planning.assessment.members.some(({ state }) => state === "damaged" || state === "crash-looping");
-    const salvage = advice`; ${quorate("salvage")} builds such a file from a damaged member, with its newest writes`;
-    return {
-      text: advice`${text}${isDamaged ? salvage : ""}`,
-      actions: [{ kind: "investigate" }, restoreNewestBackup],
-    };
+    const salvage = isDamaged
+      ? advice`; ${quorate("salvage")} builds such a file from a damaged member, with its newest writes`
+      : "";
+    return { text: advice`${text}${salvage}`, actions: [{ kind: "investigate" }, restoreNewestBackup] };
   }
   const minimumRevision = minimumRevisionOf(planning.input.etcd, planning.input.history) ?? 0;
   const mayLackData = sources.every(
