@@ -10,7 +10,7 @@ import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { versionedImage } from "../../../nodes/image";
 import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
-import { findDataSwitch } from "../gate/data-switch";
+import { findDataSwitch } from "./data-switch";
 import { describeDowngrade, etcdDataVersion } from "./etcd-downgrade";
 import { type Comparison, type Reversal, relatedImages, riskOf, subjectOf } from "./live-changes";
 import type { PodContainer } from "./live-pod";

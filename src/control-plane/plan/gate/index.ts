@@ -2,15 +2,16 @@
 
 import { gate } from "../../../core/gate";
 import { isEtcdStep } from "../../../etcd/steps";
+import { observedNode } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import { disturbancesOf, isWait, type Step, stepKind } from "../../step";
 import { awaitsPause } from "../boot/order";
+import { findDataSwitch } from "../changes/data-switch";
 import type { PassFacts } from "../holds/facts";
 import type { PlanHold } from "../holds/hold";
 import { restoreHazards } from "../restore/hazards";
-import { dataSwitchHazards } from "./data-switch";
 import { formerHostHazards } from "./former-hosts";
-import type { HazardSource } from "./hazards";
+import type { FindHazards, HazardSource } from "./hazards";
 import { identityHazards, isIdle } from "./identity";
 import { keyHazards } from "./keys";
 import { awaits } from "./node";
@@ -67,6 +68,15 @@ export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
     steps: [...held, ...plan.steps.filter(isIdlePause), ...later],
     blockers: verdict.blockers,
     deferred: later.map((step) => ({ ...step, isForecast: true })),
+  };
+}
+
+function dataSwitchHazards(_plan: Plan, { controlPlane, observations }: PassFacts): FindHazards {
+  return ({ kind, where }, step) => {
+    const node = observedNode(observations, where);
+    const pod = kind === "data" && "manifest" in step ? step.manifest : undefined;
+    const hazard = node && pod && findDataSwitch(controlPlane, node, pod);
+    return hazard === undefined ? [] : [hazard];
   };
 }
 

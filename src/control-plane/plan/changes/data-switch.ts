@@ -10,22 +10,10 @@ import { findMovedData } from "../../../etcd/plan/assess/moved-data";
 import { podSettings } from "../../../etcd/pod-launch";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { isEtcdPod } from "../../../nodes/etcd/pod";
-import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
+import { type ObservedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { podName } from "../../../nodes/pod";
-import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import type { ScopeFacts } from "../holds/facts";
-import type { FindHazards } from "./hazards";
-
-export function dataSwitchHazards(_plan: Plan, { controlPlane, observations }: ScopeFacts): FindHazards {
-  return ({ kind, where }, step) => {
-    const node = observedNode(observations, where);
-    const pod = kind === "data" && "manifest" in step ? step.manifest : undefined;
-    const hazard = node && pod && findDataSwitch(controlPlane, node, pod);
-    return hazard === undefined ? [] : [hazard];
-  };
-}
 
 /** Returns the hazard of writing this Pod as the node's manifest. */
 // guard: switch-data-directory
