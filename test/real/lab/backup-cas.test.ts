@@ -50,8 +50,8 @@ describe("a single control-plane node with regenerated CAs", function () {
 
     await regenerateCas(host);
     const { output } = await project.preview();
-    const command = /`quorate (restore-pki .*--replace-authorities)`/.exec(output)?.[1] ?? expect.fail(output);
-    await project.succeed(...command.replace("HOST", "root@cp-0").split(" "), "--ssh-config", lab.sshConfig);
+    const command = /`quorate (restore-pki --replace-authorities [^`]*)`/.exec(output)?.[1] ?? expect.fail(output);
+    await project.succeed(...command.split(" "), "-s", "lab");
     expectExit(await project.up(), 0);
 
     expect(await authorities()).to.equal(before);
@@ -81,8 +81,8 @@ describe("a single control-plane node with regenerated CAs", function () {
     expect(await kubeconfigs()).to.equal(before);
 
     const { output } = await project.preview();
-    const command = /`quorate (restore-pki .*--replace-authorities)`/.exec(output)?.[1] ?? expect.fail(output);
-    await project.succeed(...command.replace("HOST", "root@cp-0").split(" "), "--ssh-config", lab.sshConfig);
+    const command = /`quorate (restore-pki --replace-authorities [^`]*)`/.exec(output)?.[1] ?? expect.fail(output);
+    await project.succeed(...command.split(" "), "-s", "lab");
     expectExit(await project.up(), 0);
     expect(await lab.kubectl("--kubeconfig /root/old.conf get nodes")).to.contain("cp-0");
   });

@@ -104,6 +104,9 @@ for (const [name, layout] of chooseLayouts())
       await waitUntil("the survivor has no leader", async () =>
         (await lab.etcdctl("endpoint status", replaced)).includes("no leader"),
       );
+      // A login with a password needs a quorum, so only the survivor's files can be compared with the backup.
+      if (layout.auth === "password" && layout.restore !== "survivor")
+        await replaced.run(`systemctl stop ${unitOf(layout)}`);
       const source = layout.restore === "survivor" ? ["--survivor", replaced.name] : ["--identity", identity];
       await inSite(0, "restore", "--yes", ...source);
       expect(await readShape()).to.deep.equal(shape);

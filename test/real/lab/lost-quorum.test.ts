@@ -61,7 +61,7 @@ class Outage {
     const { output } = await this.project.preview();
     expect(output).to.contain(`(${code})`);
     const [, indent = "", title = "", lines = ""] =
-      /^( *)# ((?:from|keep) .*):\n((?:\1 *\w+:.*\n)+)/m.exec(output) ?? expect.fail(output);
+      /^( *)# (from .*):\n((?:\1 *\w+:.*\n)+)/m.exec(output) ?? expect.fail(output);
     const settings = parse(lines.replace(new RegExp(`^${indent}`, "gm"), ""));
     this.edit((config) => Object.assign(config["quorate:etcd"], settings));
     return title;
@@ -132,8 +132,9 @@ async function returningMachines(outage: Outage): Promise<void> {
   expect(refused.exitCode, refused.output).to.not.equal(0);
   expect(refused.output).to.contain("(etcd-forked)");
   expect(await idsNow()).to.deep.equal(before);
-  expect(await outage.followAdvice("etcd-forked")).to.contain("keep the recorded cluster running on node1");
-  await outage.up();
+  const firstOffer = /next: to keep the recorded cluster running on node1[^`]*`quorate up --accept (\S+)`/;
+  const id = firstOffer.exec(refused.output)?.[1] ?? expect.fail(refused.output);
+  expectExit(await project.up("--accept", id), 0);
   await lab.waitHealthy();
   expect(await idsNow()).to.deep.equal(lab.hosts.map(() => before[0]));
   await writer.expectHeld(lab.etcdctl, lab.hosts);

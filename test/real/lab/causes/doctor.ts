@@ -5,6 +5,7 @@ import { controlPlaneOfNodes } from "../../../../src/cli/options/nodes";
 import { discoverControlPlane } from "../../../../src/control-plane/converge/discover";
 import { observeAll } from "../../../../src/control-plane/converge/round";
 import { findFaults } from "../../../../src/control-plane/doctor/findings";
+import { allWorded } from "../../../../src/core/advice";
 import type { Finding } from "../../../../src/core/finding";
 import { openNodes, withNodes } from "../../../../src/runs/open/nodes";
 import type { EtcdLab } from "../lab";
@@ -31,13 +32,13 @@ export interface ExpectedCause {
   readonly says: RegExp;
 }
 
-/** Returns doctor's findings of severity "fault". */
+/** Returns doctor's findings of severity "fault", with their next steps as text. */
 export async function faultsOn({
   hosts,
   sshConfig,
 }: Pick<EtcdLab, "hosts" | "sshConfig">): Promise<readonly Finding[]> {
   const names = hosts.map(({ name }) => name);
-  return (await findingsOn(names, sshConfig)).filter(({ severity }) => severity === "fault");
+  return allWorded(await findingsOn(names, sshConfig)).filter(({ severity }) => severity === "fault");
 }
 
 export function matchesCause({ code, says }: ExpectedCause, found: Finding): boolean {
