@@ -25,6 +25,10 @@ export const storageFields = {
     .object({ userId: z.number().int(), directories: z.array(z.enum(["data", "wal"])) })
     .optional()
     .describe("The directories of a new member that are missing, or that etcd's user cannot write to."),
+  compactRevision: z
+    .number()
+    .optional()
+    .describe("The revision of the last compaction in the database of a stopped member."),
   databaseBytes: z.number().optional().describe("The size of the database file. Absent while etcd uses the data."),
   writtenAtSeconds: z.number().optional().describe("When the WAL was last written. Absent while etcd uses the data."),
   createdAtSeconds,

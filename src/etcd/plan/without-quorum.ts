@@ -79,7 +79,10 @@ export function refuseForeign(planning: Planning, blockers: readonly EtcdBlocker
     return refusal && { ...foreign, refusal };
   }
   const own = foreignDiskBlocker(planning, foreign);
-  const hasOwnRemedy = own.risks !== undefined || findUncountedCluster(planning) !== undefined;
+  // A database that etcd rejects may be far behind its log. A rollback would lose the writes that a replay of the log recovers.
+  const needsReplay =
+    foreign.kind === "behind" && planning.assessment.members.some(({ state }) => state === "crash-looping");
+  const hasOwnRemedy = (own.risks !== undefined && !needsReplay) || findUncountedCluster(planning) !== undefined;
   const lost = !hasOwnRemedy ? blockers.find(({ reason }) => reason === "etcd-quorum-lost") : undefined;
   return { ...foreign, refusal: lost ?? own };
 }

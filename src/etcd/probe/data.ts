@@ -113,6 +113,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       identity,
       // Absent when the tool could not read the database.
       offline,
+      compactRevision: parseCompaction(records),
       damage: offline === undefined && damage !== "" ? damage : undefined,
       clusterVersion: /^3\.[0-9]+\.0$/.exec(valuesOf(records, "cluster-version")[0]?.[0] ?? "")?.[0],
       images: valuesOf(records, "images").map(([names]) => linesOf(names))[0],
@@ -120,6 +121,14 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       obstacle,
     }),
   };
+}
+
+/** Takes the highest revision, because a free page may contain an older one. */
+function parseCompaction(records: readonly ProbeRecord[]): number | undefined {
+  const revisions = valuesOf(records, "compaction").flatMap(([hex = ""]) =>
+    /^000[0-9a-f]{13}5f$/.test(hex) ? Number.parseInt(hex.slice(0, -2), 16) : [],
+  );
+  return Math.max(0, ...revisions) || undefined;
 }
 
 function parseDirectoryAge(

@@ -17,6 +17,7 @@ import {
   declare,
   healthyViews,
   id,
+  leaderless,
   membership,
   nodeNames,
   noHistory,
@@ -97,6 +98,11 @@ describe("a restore over a member's data", () => {
 
   it("needs consent if the data cannot be downloaded [guard: restore-over-uncompared-data]", async () => {
     expectWording((await expectRisk(onlyFirst(), { nodes: {} })).text);
+  });
+
+  it("advises stopping a member without a quorum that serves no snapshot", async () => {
+    const views = onlyFirst(change(serving(clusterId, member.revision), "cp-0", leaderless));
+    expectWording((await expectRisk(views, {})).text);
   });
 
   it("takes the revision from the file, and lists the key that accepts the loss", async () => {

@@ -165,6 +165,20 @@ describe("a cluster that is not the recorded one", () => {
     expect(kindsOf(run(underOtherCa(1310)).plan)).to.include("renewCertificates");
   });
 
+  it("is not a stopped one whose newest deletions were compacted", () => {
+    const compactedAt = (compactRevision: number) =>
+      kindsOf(run({ faults: nodes.flatMap(down), recorded: ahead(), member: data({ compactRevision }) }).plan);
+    expect(compactedAt(1_000_000)).to.include("startService");
+    expect(compactedAt(999_999)).to.deep.equal([]);
+  });
+
+  it("is replayed from its log, not rolled back, if etcd rejects its outdated database", () => {
+    const faults: Fault[] = [{ kind: "member-fault", node: "cp-0", fault: { kind: "etcd-log-damaged", node: "cp-0" } }];
+    const { plan } = run({ count: 1, faults, recorded: { ...stateOf(1), lastRevision: 1_000_000 } });
+    const restore = plan.blockers.flatMap((blocker) => actionsOf(blocker)).find(({ kind }) => kind === "restore");
+    expect(restore).to.nested.include({ "source.kind": "data-directory" });
+  });
+
   it("is not one with a single forked member, which is replaced", () => {
     const member = alone({ revision: 1 });
     const { plan, ids } = run({ member, recorded: stateOf() });

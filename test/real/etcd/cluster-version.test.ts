@@ -1,4 +1,4 @@
-// The probe reads the cluster version from the database of a stopped member, on real etcd.
+// The probe reads the cluster version and the last compaction from the database of a stopped member, on real etcd.
 
 import { spawnSync } from "node:child_process";
 import { dirname } from "node:path";
@@ -18,7 +18,7 @@ for (const minor of ["3.3", "3.4", "3.5", "3.6", "3.7"] as const)
     let cluster: LoopbackCluster | undefined;
     afterEach(() => cluster?.close());
 
-    it("reads the cluster version of a stopped member", async () => {
+    it("reads the cluster version and the last compaction of a stopped member", async () => {
       cluster = await LoopbackCluster.create(binaries(), ["cp-0"]);
       cluster.start("cp-0");
       await cluster.untilServing();
@@ -26,6 +26,8 @@ for (const minor of ["3.3", "3.4", "3.5", "3.6", "3.7"] as const)
       await waitUntil("the cluster version is decided", async () =>
         (await (await fetch(`${clientUrl}/version`)).text()).includes(`"etcdcluster":"${minor}.0"`),
       );
+      for (const command of ["put kept 1", "put deleted 1", "del deleted", "compact --physical 4"])
+        expect(cluster.etcdctl(["cp-0"], ...command.split(" ")).exitCode, command).to.equal(0);
       await cluster.stop("cp-0", "SIGTERM");
       const members = { [name]: { name, peerUrl, clientUrl } };
       const client = { command: [binaries().etcdctl] };
@@ -35,6 +37,6 @@ for (const minor of ["3.3", "3.4", "3.5", "3.6", "3.7"] as const)
       const input = sections.find((section) => section.name === etcdSectionName("data"))?.text ?? "";
       const { stdout, stderr, status } = spawnSync("sh", ["-s"], { input, encoding: "utf8" });
       const data = parseMemberData({ stdout, stderr, exitCode: status ?? undefined, timedOut: false });
-      expect(data, stderr).to.include({ state: "present", clusterVersion: `${minor}.0` });
+      expect(data, stderr).to.include({ state: "present", clusterVersion: `${minor}.0`, compactRevision: 4 });
     });
   });

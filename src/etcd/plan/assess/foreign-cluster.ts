@@ -61,7 +61,10 @@ export function compareServing(facts: ClusterFacts, quorum: EtcdQuorum): Differe
   );
 }
 
-function compareDisk(facts: ClusterFacts, { etcd: member, apiServerSinceSeconds = Infinity }: ObservedView): Difference | undefined {
+function compareDisk(
+  facts: ClusterFacts,
+  { etcd: member, apiServerSinceSeconds = Infinity }: ObservedView,
+): Difference | undefined {
   const { data, settings } = member;
   // The declared directory says nothing about a member that uses another one.
   if (((settings?.running ?? settings?.configured)?.dataDirectory ?? data.directory) !== data.directory)
@@ -83,7 +86,7 @@ function compareDisk(facts: ClusterFacts, { etcd: member, apiServerSinceSeconds 
   // guard: trust-disk-younger-than-its-manifests
   if (hasOnlyUid && createdAtSeconds - apiServerSinceSeconds > installSeconds)
     return { kind: "emptied", evidence: `${started}, long after the API server was set up` };
-  return compareRevision(revisionHeldBy(member), lastRevision);
+  return compareRevision(Math.max(revisionHeldBy(member) ?? Infinity, data.compactRevision ?? 0), lastRevision);
 }
 
 function isRecordedId({ history }: ClusterFacts, clusterId: string | undefined): boolean {

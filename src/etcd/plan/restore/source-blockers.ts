@@ -38,7 +38,16 @@ function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message 
   }
   if (hasQuorum && !isRefilled) return refuseSource(planning, node, message);
   const keep = advice`; to keep the data on ${node}, start etcd on the members that have it, or run ${quorate("restore", "--survivor", node)} if too few are left`;
-  const nextStep = advice`check that this is the right source${hasQuorum ? "" : keep}`;
+  // A running member may serve no snapshot: a login with a password needs a quorum, for example.
+  const canBeCompared =
+    relation === "unknown" &&
+    !hasQuorum &&
+    goal.restore.source.kind === "snapshot" &&
+    etcdOf(planning, node)?.status.kind === "seen";
+  const first = canBeCompared
+    ? `stop etcd on ${node} so that its files can be compared, and run the same command again`
+    : "check that this is the right source";
+  const nextStep = advice`${first}${hasQuorum ? "" : keep}`;
   // A script takes the first action that it knows, so the actions that keep the data come before the consent.
   const holders = restoreSources(planning).filter((other) => other.kind === "survivor" && other.node === node);
   const keeping = isRefilled || holders.length === 0 ? [] : adviseSources(planning, holders).actions;
