@@ -22,6 +22,13 @@ export type BlockerReason = keyof typeof controlPlaneReasons | EtcdBlockerReason
 export interface Blocker extends CoreBlocker<BlockerReason> {
   /** The part of the observation that is missing, for "observation-unknown". */
   readonly section?: string;
+  /** The message without its node, for a finding, which prints `where` itself. Absent once the plan is worded. */
+  readonly cause?: string;
+}
+
+/** Returns the texts of a blocker that `doctor` may report as a fault of the node. */
+export function aboutNode(node: string, cause: string): Required<Pick<Blocker, "message" | "cause">> {
+  return { message: `node ${node}: ${cause}`, cause };
 }
 
 export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {

@@ -4,7 +4,7 @@
 import { type Advice, adviceText } from "./advice";
 import type { Blocker } from "./blocker";
 import type { RecoveryError } from "./errors";
-import type { Finding } from "./finding";
+import type { StoredFinding } from "./finding";
 
 /** A line below the summary. */
 export interface Detail {
@@ -25,14 +25,23 @@ export interface TextParts {
 
 const labels: Readonly<Record<Detail["role"], string>> = { evidence: "", effects: "causes", next: "next" };
 
-type FindingText = Pick<Finding, "where" | "cause" | "code" | "evidence" | "explains" | "nextStep">;
+type FindingText = Pick<StoredFinding, "kind" | "where" | "cause" | "code" | "evidence" | "explains" | "nextStep">;
+
+/** The cause of these kinds names its node, also in the records of earlier releases. */
+const kindsThatNameNode: readonly string[] = ["pod-failing", "pod-back-off"];
 
 /** Returns the parts of a finding. */
-export function findingParts({ where, cause, code, evidence, explains = [], nextStep }: FindingText): TextParts {
+export function findingParts({
+  kind = "",
+  where,
+  cause,
+  code,
+  evidence,
+  explains = [],
+  nextStep,
+}: FindingText): TextParts {
   const details = [detail("evidence", [evidence]), detail("effects", explains), detail("next", [nextStep])];
-  const ownPrefix = `node ${where}: `;
-  const summary =
-    where === "" ? cause : `${where}: ${cause.startsWith(ownPrefix) ? cause.slice(ownPrefix.length) : cause}`;
+  const summary = where === "" || kindsThatNameNode.includes(kind) ? cause : `${where}: ${cause}`;
   return { summary, code, details: details.filter(({ items }) => items.length > 0) };
 }
 
@@ -113,7 +122,7 @@ export function errorText({ message, problems, hint, quotesFirstProblem = false 
   return withNextStep([message, ...listed].join("\n  * "), hint);
 }
 
-/** Checks whether a message has the path or file name as a whole word. */
+/** Checks whether a program's own error message has the path or file name as a whole word. */
 export function mentionsFile(message: string, file: string): boolean {
   return message.split(/[\s,:;()"`]+/).includes(file);
 }

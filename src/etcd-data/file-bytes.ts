@@ -6,6 +6,8 @@ import { withFileErrors } from "./file-errors";
 
 export interface ReadableFile {
   readonly path: string;
+  /** What errors call the file: its path, unless it is a temporary copy. */
+  readonly name: string;
   /** The size of the file when it was opened. */
   readonly bytes: number;
   /** Fills `target[start, end)` from a position in the file. Returns false if the file ends first. */
@@ -15,24 +17,25 @@ export interface ReadableFile {
 }
 
 /** @throws RecoveryError "input" if the path is not a readable regular file. */
-export function openReadable(path: string): ReadableFile {
+export function openReadable(path: string, name: string = path): ReadableFile {
   // Without O_NONBLOCK, opening a named pipe would wait for a writer.
-  const descriptor = withFileErrors("read", path, () => openSync(path, constants.O_RDONLY | constants.O_NONBLOCK));
+  const descriptor = withFileErrors("read", name, () => openSync(path, constants.O_RDONLY | constants.O_NONBLOCK));
   const stats = fstatSync(descriptor);
   if (!stats.isFile()) {
     closeSync(descriptor);
-    throw inputError(`${path} is not a regular file`, {
+    throw inputError(`${name} is not a regular file`, {
       hint: "give the path of a snapshot, or of member/snap/db in a copy of etcd's data directory",
     });
   }
   let isOpen = true;
   return {
     path,
+    name,
     bytes: stats.size,
     readInto: (target, position, start = 0, end = target.length) => {
       // The descriptor's number may belong to another file by now.
       if (!isOpen) throw invariantError(`${path} was read after it was closed`);
-      return withFileErrors("read", path, () => readFully(descriptor, target, position, start, end));
+      return withFileErrors("read", name, () => readFully(descriptor, target, position, start, end));
     },
     close: () => {
       if (isOpen) closeSync(descriptor);

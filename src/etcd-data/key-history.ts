@@ -53,12 +53,12 @@ export class KeyHistory {
     const location = this.index.find(wanted);
     if (location === undefined) return undefined;
     const page = typeof this.tree === "number" ? this.file.readPage(location.pageId) : this.tree;
-    if (typeof page === "string") throw damagedError(this.file.path, page);
+    if (typeof page === "string") throw damagedError(this.file.name, page);
     let element = 0;
     while (element < page.count && leafSpan(page, element).end <= location.keyStart) element += 1;
     const record = page.kind === "leaf" && element < page.count ? recordAt(page, element) : undefined;
     if (record?.keyStart !== location.keyStart)
-      throw damagedError(this.file.path, "it changed while it was being read");
+      throw damagedError(this.file.name, "it changed while it was being read");
     if (record.kind !== "put") return undefined;
     const entry = entryOf(record);
     return { ...entry, value: Buffer.from(entry.value) };
@@ -80,13 +80,13 @@ export class KeyHistory {
 
   private checkOrder(page: Page, earlier: KeyRecord, later: KeyRecord): void {
     if ((earlier.revision - later.revision || earlier.sub - later.sub) >= 0)
-      throw damagedError(this.file.path, `the revisions in page ${page.id} are out of order`);
+      throw damagedError(this.file.name, `the revisions in page ${page.id} are out of order`);
   }
 }
 
 function validRecordAt(file: BoltFile, page: Page, element: number): KeyRecord {
   const record = recordAt(page, element);
-  if (record === undefined) throw damagedError(file.path, `page ${page.id} has an invalid key record`);
+  if (record === undefined) throw damagedError(file.name, `page ${page.id} has an invalid key record`);
   return record;
 }
 

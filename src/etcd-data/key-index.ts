@@ -104,7 +104,7 @@ export class KeyIndex {
     const position = (this.inline?.position ?? pageId * this.file.pageBytes) + keyStart;
     if (this.scratch.length < length) this.scratch = Buffer.alloc(length);
     if (!this.file.readInto(this.scratch, position, 0, length))
-      throw damagedError(this.file.path, "it was truncated while it was being read");
+      throw damagedError(this.file.name, "it was truncated while it was being read");
     return bytes.compare(this.scratch, 0, length, start, end) === 0;
   }
 }

@@ -13,18 +13,18 @@ const sectorBytes = 512;
  * Reads the whole file. Returns its length and its SHA-256 as `sha256sum` prints it, which covers the appended hash too.
  * @throws RecoveryError "input" if the appended hash is missing or does not match.
  */
-export function verifySnapshotHash(path: string): { readonly sha256: string; readonly bytes: number } {
-  const file = openReadable(path);
+export function verifySnapshotHash(path: string, name?: string): { readonly sha256: string; readonly bytes: number } {
+  const file = openReadable(path, name);
   try {
     if (file.bytes % sectorBytes !== hashBytes || file.bytes < sectorBytes)
-      throw inputError(`${path} does not end with a snapshot's hash: it is truncated or is not a snapshot`, {
+      throw inputError(`${file.name} does not end with a snapshot's hash: it is truncated or is not a snapshot`, {
         hint: "save the snapshot again with `etcdctl snapshot save`; a copy of member/snap/db has no hash",
       });
     const hash = hashStart(file, file.bytes - hashBytes);
     const stored = Buffer.alloc(hashBytes);
     // guard: trust-snapshot-with-wrong-hash
     if (!file.readInto(stored, file.bytes - hashBytes) || !hash.copy().digest().equals(stored))
-      throw damagedError(path, "its content does not match the hash at its end");
+      throw damagedError(file.name, "its content does not match the hash at its end");
     return { sha256: hash.update(stored).digest("hex"), bytes: file.bytes };
   } finally {
     file.close();
@@ -37,7 +37,7 @@ export function hashStart(file: ReadableFile, length: number): Hash {
   const buffer = Buffer.allocUnsafe(1 << 20);
   for (let position = 0; position < length; position += buffer.length) {
     const chunk = buffer.subarray(0, length - position);
-    if (!file.readInto(chunk, position)) throw damagedError(file.path, "it was truncated while it was being read");
+    if (!file.readInto(chunk, position)) throw damagedError(file.name, "it was truncated while it was being read");
     hash.update(chunk);
   }
   return hash;

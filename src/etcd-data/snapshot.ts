@@ -45,11 +45,14 @@ const memberSchema = z.object({ name: z.string().default(""), peerURLs: z.array(
 
 /**
  * Reads only a few pages. Damage elsewhere is reported when it is read, and a changed value only by {@link verifySnapshotHash}.
- * `revision` selects an earlier state from the uncompacted history.
+ * `revision` selects an earlier state from the uncompacted history. `name` replaces the path in errors.
  * @throws RecoveryError "input" if the file is not a readable etcd database or does not have that revision.
  */
-export function openSnapshot(path: string, options: { readonly revision?: number | undefined } = {}): Snapshot {
-  const file = openBoltFile(path);
+export function openSnapshot(
+  path: string,
+  options: { readonly revision?: number | undefined; readonly name?: string | undefined } = {},
+): Snapshot {
+  const file = openBoltFile(path, options.name);
   try {
     return readSnapshot(file, options.revision);
   } catch (error) {
@@ -62,7 +65,7 @@ function readSnapshot(file: BoltFile, wanted: number | undefined): Snapshot {
   const buckets = bucketsOf(file, currentMeta(file));
   const keys = buckets.get("key");
   if (keys === undefined || !buckets.has("meta"))
-    throw inputError(`${file.path} is not an etcd database: it is a bbolt file without etcd's buckets`, {
+    throw inputError(`${file.name} is not an etcd database: it is a bbolt file without etcd's buckets`, {
       hint: "give a file that `etcdctl snapshot save` wrote",
     });
   const pairsIn = (name: string): readonly Pair[] => {
@@ -74,7 +77,7 @@ function readSnapshot(file: BoltFile, wanted: number | undefined): Snapshot {
   const newest = Math.max(1, compactedRevision, lastRevisionIn(file, keys));
   const checkRevision = (revision: number, highest: number): void => {
     if (Number.isSafeInteger(revision) && revision >= compactedRevision && revision <= highest) return;
-    throw inputError(`${file.path} does not have revision ${revision}`, {
+    throw inputError(`${file.name} does not have revision ${revision}`, {
       hint: `choose a revision from ${Math.max(1, compactedRevision)} to ${newest}, or use another backup`,
     });
   };
@@ -109,7 +112,7 @@ function nameOf({ key }: Pair): string {
 }
 
 function inOrder(file: BoltFile, pairs: readonly Pair[]): readonly Pair[] {
-  if (!isAscending(pairs)) throw damagedError(file.path, "the keys of a bucket are out of order");
+  if (!isAscending(pairs)) throw damagedError(file.name, "the keys of a bucket are out of order");
   return pairs;
 }
 
@@ -117,7 +120,7 @@ function compactedRevisionIn(file: BoltFile, meta: readonly Pair[]): number {
   let highest = 0;
   for (const { value } of meta.filter((pair) => compactionKeys.includes(nameOf(pair)))) {
     const revision = parseRevision(value);
-    if (revision === undefined) throw damagedError(file.path, "its compaction revision is invalid");
+    if (revision === undefined) throw damagedError(file.name, "its compaction revision is invalid");
     highest = Math.max(highest, revision);
   }
   return highest;
@@ -125,7 +128,7 @@ function compactedRevisionIn(file: BoltFile, meta: readonly Pair[]): number {
 
 function parseMember(file: BoltFile, pair: Pair): StoredMember {
   const member = memberIn(pair);
-  if (member === undefined) throw damagedError(file.path, "its member list is invalid");
+  if (member === undefined) throw damagedError(file.name, "its member list is invalid");
   return member;
 }
 

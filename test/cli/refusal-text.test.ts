@@ -34,17 +34,22 @@ describe("every message that asks to declare a restore", () => {
 for (const [name, faults] of Object.entries(outages))
   describe(`the refusal when ${name}`, function () {
     this.timeout(120_000);
+    const stateHome = process.env.XDG_STATE_HOME ?? "";
     let site: SimulatedControlPlane;
 
     before(async () => {
       site = createSimulatedControlPlane("prod");
+      process.env.XDG_STATE_HOME = path.join(site.project.folder, "home");
       const file = path.join(site.project.folder, "stacks/Pulumi.prod.yaml");
       const { config } = parse(fs.readFileSync(file, "utf8"));
       fs.writeFileSync(file, stringify({ config: { ...config, "quorate:etcd": etcdDeclaration().etcd } }));
       await site.project.initStack("prod");
       await site.inject(...faults);
     });
-    after(() => site?.project.remove());
+    after(() => {
+      process.env.XDG_STATE_HOME = stateHome;
+      site?.project.remove();
+    });
 
     for (const command of ["preview", "up --yes --skip-preview", "doctor"])
       it(`is said once by ${command}, with the command before the YAML`, async () => {

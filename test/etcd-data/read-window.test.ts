@@ -18,7 +18,7 @@ describe("ReadWindow", () => {
       reads.push(target.length);
       return content.copy(target, 0, position) === target.length;
     };
-    const file = { path: "db", bytes: content.length, readInto, close: () => undefined };
+    const file = { path: "db", name: "db", bytes: content.length, readInto, close: () => undefined };
     return { reads, window: new ReadWindow(file, pageBytes, content.length) };
   }
 

@@ -5,8 +5,7 @@ import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { advice, quorate } from "../../core/advice";
-import { inputError, isRecoveryError, RecoveryError, unsupportedError } from "../../core/errors";
-import { knownFields } from "../../core/known-fields";
+import { inputError, RecoveryError, unsupportedError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
 import { openReadable } from "../../etcd-data/file-bytes";
 import { damagedError } from "../../etcd-data/file-errors";
@@ -59,13 +58,7 @@ export async function checkSnapshotFile(given: string, scratchFile: string): Pro
     throwIfFull(error, scratchFile);
     throw damagedError(given, `gzip reports "${(error as Error).message}"`);
   }
-  try {
-    return checkUnpacked(scratchFile, given);
-  } catch (error) {
-    if (!isRecoveryError(error) || error.code !== "input") throw error;
-    const { problems, hint } = error;
-    throw inputError(error.message.replaceAll(scratchFile, given), { problems, ...knownFields({ hint }) });
-  }
+  return checkUnpacked(scratchFile, given);
 }
 
 /** Keeps a full temporary directory from being reported as a damaged backup. */
@@ -97,8 +90,9 @@ function checkUnpacked(path: string, given: string): CheckedFile {
   const packing = packings.find(({ magic, at }) => start.startsWith(magic, at));
   if (packing !== undefined)
     throw unsupportedError(`${given} is ${packing.name}`, { hint: packing.hint(quoteWord(given)) });
-  if (statSync(path).size % pageBytes !== 0) return { path, sha256: verifySnapshotHash(path).sha256, warnings: [] };
-  openSnapshot(path).close();
+  if (statSync(path).size % pageBytes !== 0)
+    return { path, sha256: verifySnapshotHash(path, given).sha256, warnings: [] };
+  openSnapshot(path, { name: given }).close();
   const problems = problemsOfDatabase(path);
   // guard: open-inconsistent-database
   if (problems.length > 0)

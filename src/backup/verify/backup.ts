@@ -174,19 +174,24 @@ async function openBackup(
   const fetchedMs = performance.now();
   try {
     onProgress("read every object");
-    verifySnapshotHash(snapshotFile);
-    const read = readContent(snapshotFile, nodes);
+    const name = "the snapshot";
+    verifySnapshotHash(snapshotFile, name);
+    const read = readContent(snapshotFile, nodes, name);
     const findings = [...inventoryFindings(backup, read.inventory), ...read.findings, ...countFindings(backup, read)];
     return { ...read, nodes, fetchedMs, findings };
   } catch (error) {
     if (!isRecoveryError(error) || error.code !== "input") throw error;
-    return damaged(backup, error.message.replaceAll(snapshotFile, "the snapshot"));
+    return damaged(backup, error.message);
   }
 }
 
 /** Reads every object, and matches the certificates in the nodes' files. @throws RecoveryError "input" if the database is damaged. */
-export function readContent(snapshotFile: string, nodes: ReadonlyMap<string, ArchivedFiles>): ReadContent {
-  const snapshot = openSnapshot(snapshotFile);
+export function readContent(
+  snapshotFile: string,
+  nodes: ReadonlyMap<string, ArchivedFiles>,
+  name?: string,
+): ReadContent {
+  const snapshot = openSnapshot(snapshotFile, { name });
   try {
     const archives = [...nodes.values()];
     const keys = archives.flatMap(encryptionKeysIn);

@@ -163,7 +163,7 @@ async function isRecorded({ context, options, site, etcd }: CommandSession, { na
 }
 
 function closingLines(
-  { stack, site, retry, options }: CommandSession,
+  { context, stack, site, retry, options }: CommandSession,
   isRestored: boolean,
   { exitCode }: RunResult,
   replacedData: string | undefined,
@@ -172,7 +172,9 @@ function closingLines(
   if (!isRestored) return [isHealthy ? keptOwnData : nextStepLine(`fix the error above, then ${retry}`)];
   const command = (words: string): string =>
     options.derived?.command(words) ?? `${commandName()} ${words} --stack ${stack.name}`;
-  const undo = replacedData && command(`restore --roll-back --snapshot ${quoteWord(replacedData)}`);
+  const target = options.derived?.nodeOptions ?? `--stack ${stack.name}`;
+  const undo =
+    replacedData && `${commandName(context.env)} restore --roll-back --snapshot ${quoteWord(replacedData)} ${target}`;
   const lines = ["etcd was restored.", ...(undo ? [`to return to the data from before the restore: ${undo}`] : [])];
   if (!isHealthy)
     return [...lines, nextStepLine(`finish the repair with \`${command("up")}\`; another restore would start over`)];

@@ -51,10 +51,7 @@ export async function restoreWithoutProject(
     async (consents) => unfinished ?? writeDerived(context, { ...options, consents }, given, nodes, print),
   );
   const quorate = commandName(context.env);
-  const command = (words: string): string =>
-    words.startsWith("restore ")
-      ? `${quorate} ${words} ${nodeArguments(given, nodes)}`
-      : project.commandLine(`${quorate} ${words}`);
+  const command = (words: string): string => project.commandLine(`${quorate} ${words}`);
   const exitCode = await restore(
     { ...context, env: { ...context.env, ...project.environment } },
     {

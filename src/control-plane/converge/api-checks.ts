@@ -14,7 +14,7 @@ import { hasApiResultsToReport } from "../../nodes/plan/api-health";
 import type { Drift, Plan } from "../control-plane-plan";
 import type { NodeAccess } from "../node-access";
 import { isWait } from "../step";
-import type { TransientWait } from "./transient-waits";
+import { type TransientWait, waitOn } from "./transient-waits";
 
 type Observations = readonly NodeObservation[];
 type ApiAccess = Pick<NodeAccess, "checkApi">;
@@ -93,8 +93,11 @@ export class ApiWait {
   next({ drifts, blockers }: Plan, hasChanged: boolean): TransientWait | undefined {
     const failed = drifts.find((drift) => drift.kind === "api-check-failed");
     const pending = blockers.find(({ reason }) => reason === pendingCode);
-    const message = failed === undefined ? pending?.message : `${failed.node}: ${failed.problem}`;
-    if (message === undefined) return undefined;
+    const wait =
+      failed === undefined
+        ? pending && waitOn(pending)
+        : { key: `${failed.node} ${failed.check}`, message: `${failed.node}: ${failed.problem}` };
+    if (wait === undefined) return undefined;
     this.sinceMs ??= this.clock.nowMs();
     const waitedSeconds = Math.ceil((this.clock.nowMs() - this.sinceMs) / 1000);
     // A pending check passes or fails within the takeover time, unless its component keeps restarting.
@@ -102,7 +105,7 @@ export class ApiWait {
     if (waitedSeconds > (hasChanged ? waitSecondsAfterChange : waitSecondsUnchanged) + extraSeconds) return undefined;
     return {
       kind: "waiting-for-node",
-      message,
+      ...wait,
       waitedSeconds: waitedSeconds - (waitedSeconds % progressSeconds),
     };
   }

@@ -24,6 +24,11 @@ export class FileWait {
     this.sinceMs.set(subject, sinceMs);
     const waitedSeconds = Math.floor((this.clock.nowMs() - sinceMs) / 1000);
     if (waitedSeconds > 2 * this.timeoutSeconds + extraSeconds) return undefined;
-    return { kind: "waiting-for-node", message: `${subject} was changed; ${drift.reason}`, waitedSeconds };
+    return {
+      kind: "waiting-for-node",
+      key: subject,
+      message: `${subject} was changed; ${drift.reason}`,
+      waitedSeconds,
+    };
   }
 }

@@ -6,11 +6,13 @@ import { defaultProbeTimeoutSeconds, retryFactorMax } from "../../core/probe-tim
 import { isEtcdStep } from "../../etcd/steps";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ChangeStep } from "../step";
+import { waitOn } from "./transient-waits";
 
 /** A member that opens a large database may not respond for this long after it starts. */
 const startSecondsMax = 300;
 
 export interface Retry {
+  readonly key: string;
   readonly message: string;
   readonly waitedSeconds: number;
 }
@@ -61,14 +63,14 @@ export class ProbeRetries {
         this.factors.delete(node);
       }
     }
-    return retried.length === 0 ? undefined : { message: retried.join("; "), waitedSeconds: 0 };
+    return retried.length === 0 ? undefined : { key: "retry", message: retried.join("; "), waitedSeconds: 0 };
   }
 
   /** Looks for a member that this run started and that does not respond yet. Returns its timeout message and the time since its start. */
   awaitStart(plan: Plan): Retry | undefined {
-    for (const { where, message } of timeoutsOf(plan)) {
-      const waitedSeconds = this.startingSeconds(where);
-      if (waitedSeconds !== undefined) return { message, waitedSeconds };
+    for (const blocker of timeoutsOf(plan)) {
+      const waitedSeconds = this.startingSeconds(blocker.where);
+      if (waitedSeconds !== undefined) return { ...waitOn(blocker), waitedSeconds };
     }
     return undefined;
   }

@@ -100,7 +100,7 @@ export class RunLocks {
     const waitedSeconds = this.waitedSeconds();
     // A lock without a holder's name is not in the plan, so `isRefused` does not end this wait.
     if (waitedSeconds > lockWaitSeconds + 10) return fail(message);
-    return { kind: "waiting-for-node", message, waitedSeconds };
+    return { kind: "waiting-for-node", key: "run-locks", message, waitedSeconds };
   }
 
   private waitedSeconds(): number {

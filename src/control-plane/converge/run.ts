@@ -25,7 +25,7 @@ import type { ConvergeOptions } from "./options";
 import { ProbeRetries } from "./probe-retries";
 import { RolloutTracker } from "./rollout-tracker";
 import { findRunHold, stepKey } from "./run-holds";
-import { type TransientWait, TransientWaits } from "./transient-waits";
+import { type TransientWait, TransientWaits, waitOn } from "./transient-waits";
 import { isBackingOffAfterEtcdRepair, LockWaits, lockWaitSeconds, Waits } from "./waits";
 
 /** No real repair needs more steps per node, apart from those for declared files: a kubeadm node has four pods and two services. */
@@ -170,7 +170,7 @@ export class Run {
   private findLock(plan: Plan): TransientWait | undefined {
     const wait = plan.blockers
       .filter(({ reason, where }) => reason === "node-locked" && !this.givenUp.has(where))
-      .map(({ where, message }) => ({ message, waitedSeconds: this.locks.waitedSeconds(where) }))
+      .map((blocker) => ({ ...waitOn(blocker), waitedSeconds: this.locks.waitedSeconds(blocker.where) }))
       .find(({ waitedSeconds }) => waitedSeconds <= lockWaitSeconds);
     return wait && { kind: "waiting-for-node", ...wait };
   }

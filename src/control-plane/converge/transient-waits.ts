@@ -7,6 +7,8 @@ import type { Blocker, BlockerReason } from "../control-plane-plan";
 /** A wait for a transient condition: another operator's lock, a timeout, or a part of the node's state that could not be read. */
 export interface TransientWait {
   readonly kind: "waiting-for-node";
+  /** Identifies what is awaited. It stays the same when a count or an age in the message changes. */
+  readonly key: string;
   readonly message: string;
   readonly waitedSeconds: number;
   /** The next probe has a longer timeout, so this is no repeat of an earlier wait. */
@@ -21,6 +23,10 @@ const unseenWaitSeconds = 30;
 
 /** How long to wait for a member to restart after its fault is fixed. kubespray's unit retries after 10 s, monit after 30 s. */
 const restartWaitSeconds = 32;
+
+export function waitOn({ reason, where, section = "", message }: Blocker): Pick<TransientWait, "key" | "message"> {
+  return { key: `${reason} ${where} ${section}`, message };
+}
 
 export class TransientWaits {
   private waitedMs = 0;
@@ -51,18 +57,20 @@ export class TransientWaits {
   /** Returns the next wait, or undefined after the timeout. `unjoined` is the error for a started member that has not joined. */
   next(blockers: readonly Blocker[], unjoined: string | undefined, hasChanged: boolean): TransientWait | undefined {
     const waitedSeconds = this.waitedMs / 1000;
-    const unseen = blockers.find(({ reason }) => unseenReasons.has(reason))?.message ?? unjoined;
+    const unread = blockers.find(({ reason }) => unseenReasons.has(reason));
+    const joiner = unjoined === undefined ? undefined : { key: "unjoined", message: unjoined };
+    const unseen = unread === undefined ? joiner : waitOn(unread);
     const failedStart = blockers.find(
       ({ reason, where }) => reason === "etcd-start-failed" && !this.hasFailedAgain(where),
-    )?.message;
+    );
     // Before the first change, giving up cannot leave a repair half done. So the run then waits for only one poll interval.
     const unseenSecondsMax = hasChanged ? unseenWaitSeconds : this.pollMs / 1000;
-    const message =
+    const wait =
       (waitedSeconds < unseenSecondsMax ? unseen : undefined) ??
-      (waitedSeconds < restartWaitSeconds ? failedStart : undefined);
-    if (message === undefined) return undefined;
+      (waitedSeconds < restartWaitSeconds ? failedStart && waitOn(failedStart) : undefined);
+    if (wait === undefined) return undefined;
     this.sinceMs = this.clock.nowMs();
-    return { kind: "waiting-for-node", message, waitedSeconds: Math.floor(waitedSeconds) };
+    return { kind: "waiting-for-node", ...wait, waitedSeconds: Math.floor(waitedSeconds) };
   }
 
   /** Checks whether a start during the wait has failed too, which shows that the fault is still there. */

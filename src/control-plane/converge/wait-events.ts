@@ -19,13 +19,13 @@ export function withoutRepeatedWaits(listener: Listener | undefined): Listener {
   };
 }
 
-/** Wraps a listener so that it gets each wait only once between two steps. A message that differs only in numbers is the same wait. */
+/** Wraps a listener so that it gets each wait only once between two steps. */
 export function withEachWaitOnce(listener: Listener): Listener {
   const reported = new Set<string>();
   return (event) => {
     if (event.kind === "step-started") reported.clear();
     if (event.kind === "waiting" || (event.kind === "waiting-for-node" && event.isRetry !== true)) {
-      const key = event.kind === "waiting" ? stepKey(event.step) : event.message.replace(/(?<![a-z\d]|[a-z]-)\d+/g, "");
+      const key = event.kind === "waiting" ? stepKey(event.step) : event.key;
       if (reported.has(key)) return;
       reported.add(key);
     }

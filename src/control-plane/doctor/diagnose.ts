@@ -63,7 +63,8 @@ export function withPlanAdvice(
     if (finding.code !== undefined || refusalsIn(livePlan).length === 0) return finding;
     const { nextActions: _nextActions, ...coded } = { ...finding, code: kind };
     const refusals = refusalsIn(plan);
-    const refusal = refusals.find(({ message }) => message === cause) ?? refusals[0];
+    const reported = refusalsIn(livePlan).find((own) => (own.cause ?? own.message) === cause);
+    const refusal = refusals.find(({ message }) => message === reported?.message) ?? refusals[0];
     if (refusal !== undefined)
       return { ...coded, nextStep: refusal.nextStep, ...knownFields({ nextActions: refusal.nextActions }) };
     const isPlanned = plan.steps.some((step) => step.node === where && !isWait(step));

@@ -78,10 +78,10 @@ export function findFaults(
 }
 
 function blockerFinding(blocker: Blocker): Finding {
-  const { reason, where, message, nextStep, nextActions } = blocker;
-  if (reason === shellDeniedCode) return note(reason, where, message, { about: "etcd", code: reason, nextStep });
+  const { reason, where, message, cause = message, nextStep, nextActions } = blocker;
+  if (reason === shellDeniedCode) return note(reason, where, cause, { about: "etcd", code: reason, nextStep });
   const code = isInconclusiveCode(reason) ? reason : undefined;
-  return fault(reason, where, message, { about: componentOf(blocker), code, nextStep, nextActions });
+  return fault(reason, where, cause, { about: componentOf(blocker), code, nextStep, nextActions });
 }
 
 function componentOf({ reason, section }: Blocker): string {

@@ -154,7 +154,8 @@ export class Planner {
     const { audience, onlyNodes, request } = this.options;
     if (audience === "unknown") return plan;
     const reader = { onlyNodes, command: request && "restore", ...audience };
-    return { ...plan, blockers: allWorded(plan.blockers, reader), notes: allWorded(plan.notes, reader) };
+    const blockers = plan.blockers.map(({ cause: _cause, ...blocker }) => blocker);
+    return { ...plan, blockers: allWorded(blockers, reader), notes: allWorded(plan.notes, reader) };
   };
 
   /** Plans the outages of the cluster, with the same input and limits as the last plan. */

@@ -22,8 +22,8 @@ export interface BoltFile extends ReadableFile {
 const pageBytesMax = 128 << 20;
 
 /** @throws RecoveryError "input" if the file cannot be opened. */
-export function openBoltFile(path: string): BoltFile {
-  const file = openReadable(path);
+export function openBoltFile(path: string, name?: string): BoltFile {
+  const file = openReadable(path, name);
   try {
     const metas = readMetas(file);
     const pageBytes = metas[0]?.pageBytes ?? 4096;
@@ -36,13 +36,13 @@ export function openBoltFile(path: string): BoltFile {
 }
 
 /** Returns the meta page that bbolt would use. @throws RecoveryError "input" if there is none or the file is truncated. */
-export function currentMeta({ path, metas: [meta], bytes, pageCount }: BoltFile): Meta {
+export function currentMeta({ name, metas: [meta], bytes, pageCount }: BoltFile): Meta {
   if (meta === undefined)
-    throw inputError(`${path} is not an etcd database: ${bytes === 0 ? "it is empty" : "it has no valid meta page"}`, {
+    throw inputError(`${name} is not an etcd database: ${bytes === 0 ? "it is empty" : "it has no valid meta page"}`, {
       hint: "give a file that `etcdctl snapshot save` wrote; decrypt and decompress it first if necessary",
     });
   if (pageCount < meta.pageCount)
-    throw damagedError(path, `it is truncated to ${bytes} of ${meta.pageCount * meta.pageBytes} bytes`);
+    throw damagedError(name, `it is truncated to ${bytes} of ${meta.pageCount * meta.pageBytes} bytes`);
   return meta;
 }
 

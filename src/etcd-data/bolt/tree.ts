@@ -118,7 +118,7 @@ function boundsOf(parent: Level | undefined, index: number): Pick<TreeDamage, "f
 }
 
 function report(file: BoltFile, { onDamage }: WalkOptions, damage: TreeDamage): void {
-  if (onDamage === undefined) throw damagedError(file.path, damage.problem);
+  if (onDamage === undefined) throw damagedError(file.name, damage.problem);
   onDamage(damage);
 }
 

@@ -97,7 +97,7 @@ function captureBroken({ controlPlane, observations }: DiscoveredControlPlane, f
   const unverified = mapValues(controlPlane.nodes, (_, node) => {
     const [cause = "the other nodes are broken"] = causesOn(node, faults);
     const copies = lost.filter((pod) => pod.node === node).map(({ pod, from }) => `${pod} was copied from ${from}`);
-    return printable([cause.replace(/\s+/g, " ").split("; ")[0], ...copies].join("; "));
+    return printable([cause.replace(/\s+/g, " "), ...copies].join("; "));
   });
   const notes = [
     "not verified, because the cluster is broken: each node's manifests and etcd settings are declared as they were found",

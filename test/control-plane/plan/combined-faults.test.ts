@@ -132,7 +132,7 @@ describe("overlapping faults", function () {
 
   it("reports a replaced CA first and once", () => {
     const rejected = (where) => fault("any", where, "rejected", { code: "authority-other", explains: ["down"] });
-    const replaced = fault("certificates-ca-replaced", node, "node cp-0: replaced");
+    const replaced = fault("certificates-ca-replaced", node, "replaced");
     const lines = groupUnderReplacedCas([rejected("cp-1"), rejected(node), replaced]).map((one) =>
       findingLines(one).join(),
     );

@@ -181,10 +181,13 @@ describe("a repeated wait", () => {
   it("is reported once for each node until the next step", () => {
     const lines = [];
     const report = withEachWaitOnce(({ message = "step" }) => lines.push(message));
-    const wait = (message) => report({ kind: "waiting-for-node", message, waitedSeconds: 0 });
-    for (const message of ["cp-0: 9 restarts", "cp-1: 9 restarts", "cp-0: 10 restarts"]) wait(message);
+    const wait = (key, restarts) =>
+      report({ kind: "waiting-for-node", key, message: `${key}: ${restarts} restarts`, waitedSeconds: 0 });
+    wait("cp-0", 9);
+    wait("cp-1", 9);
+    wait("cp-0", 10);
     report({ kind: "step-started" });
-    wait("cp-0: 11 restarts");
+    wait("cp-0", 11);
     expect(lines).to.deep.equal(["cp-0: 9 restarts", "cp-1: 9 restarts", "step", "cp-0: 11 restarts"]);
   });
 });

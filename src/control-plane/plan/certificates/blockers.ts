@@ -6,7 +6,7 @@ import { renderRequest } from "../../../certificates/request";
 import { type Advice, advice, commandFor, quorate, scriptBelow } from "../../../core/advice";
 import { unreachable } from "../../../core/errors";
 import { quoteWord } from "../../../core/quote";
-import type { Blocker } from "../../control-plane-plan";
+import { aboutNode, type Blocker } from "../../control-plane-plan";
 
 /** Returns one blocker per reason, because a single missing CA key affects many certificates. */
 export function certificateBlockers(node: string, faulty: readonly FaultyCertificate[]): readonly Blocker[] {
@@ -20,7 +20,7 @@ export function certificateBlockers(node: string, faulty: readonly FaultyCertifi
     return {
       reason: "certificates-not-signable",
       where: node,
-      message: `node ${node}: cannot renew ${affected.map(({ path }) => path).join(", ")}: ${why}`,
+      ...aboutNode(node, `cannot renew ${affected.map(({ path }) => path).join(", ")}: ${why}`),
       nextStep: needs === "signature" ? signingStep(node, requests) : nextStepOf(node, needs, affected),
     };
   });
@@ -89,7 +89,10 @@ export function disputedCaBlockers(node: string, paths: readonly string[]): read
     {
       reason: "certificates-disputed",
       where: node,
-      message: `node ${node}: no other control-plane node has the same ${paths.join(", ")}, and no two other nodes agree on a replacement`,
+      ...aboutNode(
+        node,
+        `no other control-plane node has the same ${paths.join(", ")}, and no two other nodes agree on a replacement`,
+      ),
       nextStep: advice`if ${node} is the reinstalled node, run ${quorate("restore-pki", "-n", `${node}=HOST`, "--backup", "DIR", "--replace-authorities")}; then run ${quorate("up")} again`,
       nextActions: [
         { kind: "fix-node", node, problem: "certificates" },

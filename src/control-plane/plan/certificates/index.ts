@@ -25,7 +25,7 @@ import {
 } from "../../../nodes/observation";
 import type { NodeStep } from "../../../nodes/steps";
 import { filesToCopy } from "../../../nodes/steps/copy-authorities";
-import type { Blocker, Drift } from "../../control-plane-plan";
+import { aboutNode, type Blocker, type Drift } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { Step } from "../../step";
 import { consentsOf } from "../consents";
@@ -254,7 +254,7 @@ function clockBlocker(name: string, aheadSeconds: number): Blocker {
   return {
     reason: "certificates-clock",
     where: name,
-    message: `node ${name}: cannot check certificates: the clock is ${skew} the other nodes`,
+    ...aboutNode(name, `cannot check certificates: the clock is ${skew} the other nodes`),
     nextStep: advice`compare \`date -u\` on all nodes and fix time synchronization, then run ${quorate("preview")} again`,
   };
 }

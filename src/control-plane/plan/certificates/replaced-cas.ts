@@ -12,7 +12,7 @@ import { isCaCertificatePath, predatesCa } from "../../../certificates/rules";
 import { acceptRisks, advice, commandFor, configKey, quorate } from "../../../core/advice";
 import { nameRisk, type Risk } from "../../../core/consent/risk";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
-import type { Blocker, Drift, Plan } from "../../control-plane-plan";
+import { aboutNode, type Blocker, type Drift, type Plan } from "../../control-plane-plan";
 import { type ControlPlaneDeclaration, observesCertificates } from "../../declaration";
 import { allKeyStates } from "../keys/states";
 import { knownCas } from "./declared-credentials";
@@ -145,7 +145,10 @@ export function replacedCaBlocker(
   return {
     reason: "certificates-ca-replaced",
     where: node,
-    message: `node ${node}: the cluster's ${what} was replaced: ${replaced.map(({ path, evidence }) => `${path} ${evidence}`).join("; ")}`,
+    ...aboutNode(
+      node,
+      `the cluster's ${what} was replaced: ${replaced.map(({ path, evidence }) => `${path} ${evidence}`).join("; ")}`,
+    ),
     nextStep: advice`put the old ${what} back, which keeps etcd's data: ${fromPeers}${how}; only if the ${what} was replaced on purpose, ${renewal}${acceptRisks([adoption.id])}`,
     risks: rollback.length > 0 ? rollback : [adoption],
     nextActions: [

@@ -8,7 +8,7 @@ import { describeFileDrift, type FileDrift, isFileDrift } from "../../../nodes/f
 import { observedFile, observedService, observedUnit, readerStart, readersOf } from "../../../nodes/files/readers";
 import { valueIn } from "../../../nodes/observation";
 import { isAlteredProgram, unreadFiles } from "../../../nodes/plan/file-drift";
-import type { Blocker } from "../../control-plane-plan";
+import { aboutNode, type Blocker } from "../../control-plane-plan";
 import { declaredAt, type FileChange, isEncryptionFile } from "./changes";
 import { type FileNode, hasLostPeers, isPod, isWorking, memberOf, runsPods, statusOf } from "./components";
 import { isStillDeclared } from "./manifests";
@@ -18,7 +18,7 @@ export function unreadBlockers({ node, declared }: Pick<FileNode, "node" | "decl
     reason: "observation-unknown",
     where: node.node,
     section: "files",
-    message: `node ${node.node}: could not read ${what}`,
+    ...aboutNode(node.node, `could not read ${what}`),
     nextStep: advice`fix the error above on ${node.node}, then run ${quorate("preview")} again`,
   }));
 }

@@ -9,7 +9,7 @@ import { type NodeObservation, observedNode, valueIn } from "../../../nodes/obse
 import { podChanges } from "../../../nodes/plan/drift";
 import { isSameSetting } from "../../../nodes/plan/pod-diff";
 import { isPodRunning, mayPodRun } from "../../../nodes/plan/pod-stability";
-import type { Blocker, Plan } from "../../control-plane-plan";
+import { aboutNode, type Blocker, type Plan } from "../../control-plane-plan";
 import { isAboutPod, type Step } from "../../step";
 import type { ScopeFacts } from "../holds/facts";
 import type { FindHazards } from "./hazards";
@@ -33,7 +33,10 @@ export function unprovenHazards(plan: Plan, facts: ScopeFacts): FindHazards {
       : {
           reason: "observation-unknown",
           where: node,
-          message: `node ${node}: not updating ${pod}: the declared manifest may already have been tried on ${triedOn}, where the pod could not be checked`,
+          ...aboutNode(
+            node,
+            `not updating ${pod}: the declared manifest may already have been tried on ${triedOn}, where the pod could not be checked`,
+          ),
           nextStep: doing({ kind: "retry" }, advice`run ${quorate("preview")} again`),
         };
     const summary = `give the running ${pod} a manifest that ${hasFailed ? "has" : "may have"} failed on ${triedOn}`;

@@ -7,7 +7,7 @@ import { nameRisk, type Risk } from "../../../core/consent/risk";
 import type { NextAction } from "../../../core/next-action";
 import type { NodeDrift } from "../../../nodes/drift";
 import { observedNode } from "../../../nodes/observation";
-import type { Blocker } from "../../control-plane-plan";
+import { aboutNode, type Blocker } from "../../control-plane-plan";
 import { flaggedPath } from "../certificates/declared-credentials";
 import { acceptedKeyIds, type ReplacedCa } from "../certificates/replaced-cas";
 import type { FileWrite } from "../files/changes";
@@ -69,7 +69,7 @@ function planFile(file: KeyState, facts: KeyFacts): Partial<KeyPlan> {
     const blocker: Blocker = {
       reason: "key-file-changed",
       where: node,
-      message: `node ${node}: ${path} ${fault}`,
+      ...aboutNode(node, `${path} ${fault}`),
       nextStep: advice`if the key was rotated on purpose, run ${commandFor({ kind: "update-declaration" })}; to ${risk.summary}, ${acceptRisks([risk.id])}`,
       risks: [risk],
     };
@@ -84,7 +84,7 @@ function unverifiedPlan(file: KeyState): Partial<KeyPlan> {
   const blocker: Blocker = {
     reason: "key-file-changed",
     where: file.node,
-    message: `node ${file.node}: ${file.path} ${fault}`,
+    ...aboutNode(file.node, `${file.path} ${fault}`),
     nextStep: advice`run ${commandFor({ kind: "update-declaration" })}, which adopts the file or says what is missing`,
   };
   return { drifts: [driftOf(file, fault)], blockers: [blocker] };
@@ -97,14 +97,14 @@ function restore(file: KeyState, fault: string, facts: KeyFacts): Partial<KeyPla
   // No program works with a certificate or key that it could not read. But an API server may have loaded another encryption key.
   const sparesWorkingReaders = !("live" in file) && (file.entry.contains ?? "encryption") !== "encryption";
   if ("kind" in source) return { drifts, writes: [{ path, source, reason: `${path} ${fault}`, sparesWorkingReaders }] };
-  const message = `node ${node}: ${path} ${fault}, and cannot be restored: ${source.why}`;
+  const texts = aboutNode(node, `${path} ${fault}, and cannot be restored: ${source.why}`);
   const nextActions: readonly NextAction[] = [
     { kind: "fix-node", node, problem: "certificates" },
     ...(source.isInBackup === true ? [{ kind: "restore-pki", node, paths: [path] } as const] : []),
   ];
   return {
     drifts,
-    blockers: [{ reason: "key-file-lost", where: node, message, nextStep: source.nextStep, nextActions }],
+    blockers: [{ reason: "key-file-lost", where: node, ...texts, nextStep: source.nextStep, nextActions }],
   };
 }
 
@@ -121,7 +121,7 @@ function unknownBlockers({ node, path }: KeyState, { observations }: KeyFacts): 
       reason: "observation-unknown",
       where: node,
       section: "certificates",
-      message: `node ${node}: could not check ${path}`,
+      ...aboutNode(node, `could not check ${path}`),
       nextStep: advice`make sure that openssl is installed on ${node} and can read the file, then run ${quorate("preview")} again`,
     },
   ];

@@ -4,7 +4,7 @@ import { restartCommand } from "../../../causes/requests/commands";
 import { lacksEncryption } from "../../../nodes/encryption";
 import { containersOf, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
-import type { Blocker, Plan } from "../../control-plane-plan";
+import { aboutNode, type Blocker, type Plan } from "../../control-plane-plan";
 import type { ScopeFacts } from "../holds/facts";
 import { isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded";
 import { mayRollBackEncryption } from "./replaced-secrets";
@@ -58,13 +58,13 @@ function runsWithoutEncryption(name: string, { observations }: KeyFacts): boolea
 
 function blockerFor(file: KeyState, { controlPlane }: KeyFacts): Blocker {
   const { node, path } = file;
-  const subject = `node ${node}: not stopping the API server for the restore: ${path}`;
+  const subject = `not stopping the API server for the restore: ${path}`;
   if (file.state === "unknown")
     return {
       reason: "observation-unknown",
       where: node,
       section: "files",
-      message: `${subject} could not be checked`,
+      ...aboutNode(node, `${subject} could not be checked`),
       nextStep: "run the same command again",
     };
   const fault = file.state === "lost" ? file.fault : "was changed after the API server had started";
@@ -75,7 +75,7 @@ function blockerFor(file: KeyState, { controlPlane }: KeyFacts): Blocker {
   return {
     reason: "key-only-in-memory",
     where: node,
-    message: `${subject} ${fault}, so that process may have the only copy of an encryption key`,
+    ...aboutNode(node, `${subject} ${fault}, so that process may have the only copy of an encryption key`),
     nextStep: `save the output of \`${save}\` from that API server; then put the file that it has loaded back on ${node}, or, to give up the keys in its memory, ${restart} there; then run the same command again`,
   };
 }

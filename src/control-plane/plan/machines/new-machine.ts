@@ -13,7 +13,7 @@ import { kubeletSkew } from "../../../nodes/machine";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { containersIn } from "../../../nodes/pod";
-import type { Blocker } from "../../control-plane-plan";
+import { aboutNode, type Blocker } from "../../control-plane-plan";
 import { type ControlPlaneDeclaration, canBeSetUp } from "../../declaration";
 import { identityOf } from "../certificates/names";
 import type { History } from "../history";
@@ -116,7 +116,7 @@ function notPreparedBlocker(node: string, { what, nextStep }: MissingPrerequisit
 
 function unknownBlocker(node: string, what: string): Blocker {
   const nextStep = advice`fix the error above, then run ${quorate("preview")} again`;
-  return { reason: "observation-unknown", where: node, message: `node ${node}: ${what}`, nextStep };
+  return { reason: "observation-unknown", where: node, ...aboutNode(node, what), nextStep };
 }
 
 const importImages =

@@ -3,7 +3,7 @@
 import { advice, inProject, quorate } from "../../../core/advice";
 import type { NodeDeclaration } from "../../../nodes/declaration";
 import { type NodeObservation, type ObservedNode, valueIn } from "../../../nodes/observation";
-import type { Blocker } from "../../control-plane-plan";
+import { aboutNode, type Blocker } from "../../control-plane-plan";
 
 export function unreachableBlocker(node: string, observation: NodeObservation | undefined): Blocker {
   const why = observation?.kind === "unreachable" ? observation.message : "it was not observed";
@@ -40,7 +40,7 @@ export function unknownBlockers(node: ObservedNode, declared: NodeDeclaration): 
       reason: "observation-unknown",
       where: node.node,
       section: name,
-      message: `node ${node.node}: could not read the ${name === "host" ? "host information" : name}: ${section.reason}`,
+      ...aboutNode(node.node, `could not read the ${name === "host" ? "host information" : name}: ${section.reason}`),
       nextStep: advice`fix the error above on ${node.node}, then run ${quorate("preview")} again`,
     });
   }
@@ -55,7 +55,7 @@ export function unknownServices(node: ObservedNode, declared: NodeDeclaration): 
       reason: "observation-unknown",
       where: node.node,
       section: "services",
-      message: `node ${node.node}: could not read the state of ${service.name}: ${service.detail}`,
+      ...aboutNode(node.node, `could not read the state of ${service.name}: ${service.detail}`),
       nextStep: advice`find out why ${service.manager} is not responding, then run ${quorate("preview")} again`,
     }));
 }

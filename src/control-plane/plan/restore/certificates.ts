@@ -16,7 +16,7 @@ import { resolveMember } from "../../../etcd/settings";
 import { type NodeObservation, observedNode, seen, valueIn } from "../../../nodes/observation";
 import { containerFlag } from "../../../nodes/pod";
 import { type FinalCertificates, getsFile, type NodeFiles } from "../../backup-files";
-import type { Blocker, BlockerReason } from "../../control-plane-plan";
+import { aboutNode, type Blocker, type BlockerReason } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { planCertificates } from "../certificates";
 import { modelInBackup } from "../machines/new-machine";
@@ -130,10 +130,10 @@ function checkNode(
     controlPlane.certificates === undefined ? advice`set ${configKey("certificates", "{}")} to renew it, ` : "";
   const blockers = (reason: BlockerReason, path: string, fault: CertificateFault | undefined): readonly Blocker[] => {
     if (fault === undefined) return [];
-    const message = `node ${node}: with the backup's files, ${describeMemberFault(path, fault)}`;
+    const texts = aboutNode(node, `with the backup's files, ${describeMemberFault(path, fault)}`);
     const addNames = reason !== "etcd-certificates" && fault.kind === "name-missing";
     const nextStep = advice`${addNames ? advice`add the names to ${configKey("certificates.names")}, ` : renew}choose another backup, or put a valid certificate and key on ${node} and use --files missing`;
-    return [{ reason, where: node, message, nextStep }];
+    return [{ reason, where: node, ...texts, nextStep }];
   };
 
   const member = controlPlane.etcd && resolveMember(controlPlane.etcd, node);

@@ -4,7 +4,7 @@ import { advice, quorate } from "../../../core/advice";
 import type { NextAction } from "../../../core/next-action";
 import { observedNode } from "../../../nodes/observation";
 import type { BackupFiles } from "../../backup-files";
-import type { Blocker } from "../../control-plane-plan";
+import { aboutNode, type Blocker } from "../../control-plane-plan";
 import type { KeyHistory } from "../history";
 import { keyInMemoryBlockers } from "../keys/in-memory";
 import { allKeyStates, type KeyState } from "../keys/states";
@@ -59,7 +59,7 @@ export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFil
     const blocker = (reason: Blocker["reason"], problem: string, without: string): Blocker => ({
       reason,
       where: node,
-      message: `node ${node}: ${problem}`,
+      ...aboutNode(node, problem),
       nextStep:
         request === "files"
           ? advice`choose a backup from after the CA was changed; if the node's CA is an accident, first run ${quorate("restore-pki", "--replace-authorities", "-n", node)}; otherwise run ${quorate("up")}, which repairs each lost file or says how to`

@@ -11,7 +11,7 @@ import { changeReasons } from "../../../nodes/change-reasons";
 import { archiveObstacle } from "../../../nodes/host-obstacles";
 import { observedNode, valueIn } from "../../../nodes/observation";
 import { type BackupFiles, getsFile, type NodeFiles, replacesCa, replacesLoadedKey } from "../../backup-files";
-import type { Blocker, BlockerReason, Plan } from "../../control-plane-plan";
+import { aboutNode, type Blocker, type BlockerReason, type Plan } from "../../control-plane-plan";
 import { isEtcdRenewal } from "../certificates";
 import { etcdInputOf } from "../propose/etcd";
 import { ignoredRestoreBlockers } from "../scope/leave-alone";
@@ -100,7 +100,7 @@ export function unreadBlockers({ observations }: RestoreInput, { unread = {} }: 
     return {
       reason: "restore-files-unread",
       where: node,
-      message: `node ${node}: cannot compare its files with the backup: ${obstacle?.detail ?? why}`,
+      ...aboutNode(node, `cannot compare its files with the backup: ${obstacle?.detail ?? why}`),
       nextStep: `${obstacle === undefined ? "fix the error" : "install the missing programs"}, then run the same command again; to restore only etcd's data, pass --files none`,
       nextActions: [{ kind: "fix-node", node, problem: "tools" }, { kind: "retry" }],
     };
@@ -126,7 +126,10 @@ export function runningMemberBlockers(
       ({ node }): Blocker => ({
         reason: "restore-ca-in-use",
         where: node,
-        message: `node ${node}: cannot replace ${files.some(replacesCa) ? "the CA: etcd is running with it" : "the encryption configuration: etcd is running with data that needs it"}, and the restore cannot stop that member yet`,
+        ...aboutNode(
+          node,
+          `cannot replace ${files.some(replacesCa) ? "the CA: etcd is running with it" : "the encryption configuration: etcd is running with data that needs it"}, and the restore cannot stop that member yet`,
+        ),
         nextStep: advice`${renews ? advice`renew etcd's certificates with ${quorate("up")}` : "fix any other blocker"}, or stop etcd on every node; then run the same command again`,
         nextActions: [{ kind: renews ? "up" : "retry" }],
       }),

@@ -3,7 +3,7 @@
 import { advice, setKey } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import type { BackupFiles } from "../../backup-files";
-import type { Blocker } from "../../control-plane-plan";
+import { aboutNode, type Blocker } from "../../control-plane-plan";
 import type { RestoreInput } from "./request";
 
 // guard: restore-with-other-settings
@@ -22,7 +22,7 @@ export function settingsBlockers(
     const blocker = {
       reason: "restore-settings-differ",
       where: node,
-      message: `node ${node}: the backup has other settings than the declaration: ${settings.join(", ")}`,
+      ...aboutNode(node, `the backup has other settings than the declaration: ${settings.join(", ")}`),
     } as const;
     if (request === undefined) {
       const drop = setKey("etcd.restore.source.files.settings", "declared");
