@@ -6,12 +6,14 @@ import { expect } from "chai";
 import { parse, stringify } from "yaml";
 import { diagnose } from "../../src/cli/doctor";
 import { declareNodes } from "../../src/cli/options/nodes";
+import { restore } from "../../src/cli/restore/run";
 import type { Fault } from "../../src/simulator";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
 import { etcdDeclaration } from "../simulator/worlds";
 import { expectWording } from "../wording";
 import { commandsIn, sourceTexts } from "./printed-commands";
 import { parseErrorOf } from "./shown-command";
+import { TestContext } from "./test-context";
 
 const on = (kind: "etcd-data-damaged" | "etcd-database-damaged", ...nodes: readonly string[]): readonly Fault[] =>
   nodes.map((node) => ({ kind: "member-fault", node, fault: { kind, node } }));
@@ -61,6 +63,22 @@ for (const [name, faults] of Object.entries(outages))
         for (const line of output.split("\n").filter((own) => !own.includes("causes: ")))
           expect(line).to.not.match(/(.{40,}).*\1/);
         if (faults === outages["two members are damaged"]) expectWording(output);
+      });
+
+    if (faults === outages["two members are damaged"])
+      it("is worded for a restore without a project", async () => {
+        let output = "";
+        const stream = { write: (text: string) => (output += text) };
+        const env = { ...process.env, ...site.project.environment };
+        const context = Object.assign(new TestContext(), {
+          cwd: site.project.folder,
+          env,
+          stdout: stream,
+          stderr: stream,
+        });
+        const derived = { nodeOptions: "-n cp-0=a", command: (words: string): string => words };
+        await restore(context, { stack: "prod", survivor: "cp-1", previewOnly: true, derived });
+        expect(output).to.match(/`quorate restore --survivor cp-0 -n cp-0=a`/);
       });
 
     it("has commands that run as printed without a project", async () => {
