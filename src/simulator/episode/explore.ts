@@ -85,7 +85,9 @@ export function drawEpisode(seed: string, run: number): Episode {
 
 function drawSituation(prng: Prng, name: string): object {
   const ofEtcd = etcdSituations[name];
-  const size = prng.pick(ofEtcd === undefined ? [1, 3, 3] : (ofEtcd.sizes ?? [3, 3, 5]));
+  // Only a single emptied member passes for the whole cluster.
+  const kubeadmSizes: readonly [number, ...number[]] = name === "emptied-after-backup" ? [1, 1, 3] : [1, 3, 3];
+  const size = prng.pick(ofEtcd === undefined ? kubeadmSizes : (ofEtcd.sizes ?? [3, 3, 5]));
   const names = Array.from({ length: size + sparesMax }, (_, index) => `cp-${index}`);
   const nodes = prng.shuffle(names.slice(0, size));
   const spares = names.slice(size);

@@ -94,7 +94,7 @@ export const backupSituations: Readonly<Record<string, KubeadmSituation>> = {
     ...(prng.chance(1, 4) ? rotateCas : []),
     ...nodes.flatMap(wipe),
     settles,
-    ...maybe(prng, [write(50_000)]),
+    ...(prng.chance(3, 4) ? [write(50_000)] : []),
     overAnHour,
     backup,
     ...maybe(prng, drawRestore(prng)),
