@@ -120,7 +120,7 @@ describe("a broken kubeadm cluster without a project", function () {
     expect(config()["quorate:nodes"]["cp-2"].values).to.deep.equal({ address: "10.0.0.13" });
   });
 
-  it("keeps a repaired manifest until it is adopted [guard: hold-unverified, verify-broken-cluster, declare-identity-of-broken-cluster]", async () => {
+  it("keeps a repaired manifest until it is adopted [guard: unverified-manifest, verify-broken-cluster, declare-identity-of-broken-cluster]", async () => {
     const kubeletStopped: Fault = { kind: "service-stopped", node: "cp-1", service: "kubelet" };
     await capture(await discover(3, misspeltScheduler("cp-0"), kubeletStopped), "adopt");
     expect(config()["quorate:etcd"]).not.to.have.property("identity");

@@ -42,5 +42,5 @@ function inTypeScript(text: string, offset: number): string | undefined {
 function emptyResult(type: string): string | undefined {
   if (/^\w*Hold$/.test(type)) return "{ steps: [] }";
   if (/\b(void|undefined)>?$/.test(type)) return "undefined";
-  return /\[\]>?$/.test(type) ? "[]" : undefined;
+  return /(\[\]>?|^Hazards)$/.test(type) ? "[]" : undefined;
 }

@@ -36,7 +36,7 @@ describe("the gate, behind a planner that proposes a needless step", () => {
   const restart = { kind: "restartPod", pod: apiServer };
   const place = { manifestDirectory: "/etc/kubernetes/manifests", fileName: "etcd.yaml", archiveDirectory: "/a" };
 
-  it("stops the restart of the last API server [guard: gate] [guard: step-without-reason]", () => {
+  it("stops the restart of the last API server [guard: gate, step-without-reason]", () => {
     const others = ["cp-1", "cp-2"].map((node) => lost(node, apiServer));
     for (const cluster of [new FileCluster(1), new FileCluster(3).suffer(others)]) {
       const plan = planWith(cluster, restart);
