@@ -52,6 +52,7 @@ const samples = [
   ["a=1", "b=2"],
   ["a=b:10.0.0.1", "c=d:10.0.0.2"],
   ["v2.30.0", "v2.31.0"],
+  ["last-copy-0123456789", "no-reason-0123456789"],
 ];
 
 /** Returns two different values that an option accepts. */

@@ -10,7 +10,7 @@ export function disableGuard(guard: Guard, text: string): string {
   return disabled;
 }
 
-const stop = new RegExp(`${commandStart}(?:${refusingFunctions}|exit|return|continue)(?=[ ;]|$)`, "m");
+const stop = new RegExp(`${commandStart}(?:${refusingFunctions}|quorate_result|exit|return|continue)(?=[ ;]|$)`, "m");
 
 function inTemplate(text: string, offset: number): string | undefined {
   const [line = ""] = /^(?:.*\\\n)*.*/.exec(text.slice(offset)) ?? [];

@@ -76,6 +76,8 @@ describe("etcd's directories on a node", () => {
       ...places,
       isMember: true,
       mayLoseEncryption: false,
+      pod: undefined,
+      unit: undefined,
       declaredImages: [],
     });
   }

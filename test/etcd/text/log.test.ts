@@ -66,6 +66,8 @@ describe("the write-ahead log of a stopped member", () => {
       archiveDirectory: at.archiveDirectory,
       isMember: true,
       mayLoseEncryption: false,
+      pod: undefined,
+      unit: undefined,
       declaredImages: [],
       directories: [data],
       manifestDirectory: "/nowhere",

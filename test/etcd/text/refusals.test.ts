@@ -170,16 +170,24 @@ describe("the refusals of the etcd scripts", () => {
     const expectForeign = (step: object, path: string) =>
       expectRefusal([foreignLinks, render(step, { dataDirectory: inRoot(path) })], "owned by another user");
 
+    function withLinkedMember(): string {
+      mkdirSync(inRoot("disk/other"));
+      symlinkSync(inRoot("paused"), inRoot("disk/other/member"));
+      return "disk/other";
+    }
+
     it("do not archive through a link [guard: archive-data-through-foreign-link]", () => {
       expectForeign(archive, "link/etcd");
     });
 
     it("do not restore through a link [guard: restore-through-foreign-link]", () => {
       expectForeign(restore(), "link/new");
+      expectForeign(restore(), withLinkedMember());
     });
 
     it("do not create the member directory through a link [guard: member-directory-through-foreign-link]", () => {
       expectForeign({ kind: "etcdMakeMemberDirectory" }, "link/new");
+      expectForeign({ kind: "etcdMakeMemberDirectory" }, withLinkedMember());
     });
 
     it("do not archive into a directory that changed after the first check [guard: archive-data-into-unsafe-directory]", () => {

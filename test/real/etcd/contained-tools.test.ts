@@ -112,6 +112,8 @@ describe("a node whose only etcdctl is in etcd's image", function () {
         directories: [data],
         isMember: true,
         mayLoseEncryption: false,
+        pod: undefined,
+        unit: undefined,
         declaredImages: [],
       }),
     );

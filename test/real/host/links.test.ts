@@ -101,6 +101,8 @@ describe("a root-owned symlink that points to another user's symlink", function 
       ...places,
       isMember: true,
       mayLoseEncryption: false,
+      pod: undefined,
+      unit: undefined,
       declaredImages: [],
     };
     const { stdout } = run(renderTemplate("etcd/probe/data", variables));
