@@ -52,10 +52,6 @@ export const allowRollbackSchema = z
 
 export type Rollback = Readonly<z.infer<typeof rollbackSchema>>;
 
-export function allowsFileRollback(given: readonly Rollback[] | undefined, file: string, from: string): boolean {
-  return given?.some((consent) => consent.file === file && consent.from === from) === true;
-}
-
 /** Returns the `from` for a file that may hold a credential. It is printed and committed, so it names the time of the last change. */
 export function consentByTime(changedAtSeconds = 0): string {
   return `changed:${Math.floor(changedAtSeconds)}`;

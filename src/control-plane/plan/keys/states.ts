@@ -25,7 +25,7 @@ export interface KeyVersion
 }
 
 /** Returns the `from` of the `allowRollback` entry that lets `up` overwrite this version. */
-export function consentOf({ consent, ids }: KeyVersion): string {
+function consentOf({ consent, ids }: KeyVersion): string {
   return consent ?? ids[0] ?? "";
 }
 
