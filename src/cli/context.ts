@@ -10,7 +10,7 @@ import { withVerboseSetting } from "../core/verbose";
 import type { Screen } from "../reports/text/result-text";
 import { exitCodes } from "../reports/text/verdict";
 import type { EngineLocation } from "../stack/choose-engine";
-import { markLocation, withFittingHint } from "./error-hint";
+import { currentStack, markLocation, withFittingHint } from "./error-hint";
 import { toFileInputError } from "./file-errors";
 import { repeatable, union } from "./options/repeated";
 
@@ -114,8 +114,20 @@ export function locate(context: CommandContext, options: LocationOptions, stack 
   dialogs.set(context, dialog);
   const cwd = options.projectDirectory ?? resolve(context.cwd, options.cwd ?? ".");
   const location = { cwd, stack, env: context.env, ...dialog };
-  markLocation(context, location);
+  markLocation(context, location, () => typedLocation(context, options));
   return location;
+}
+
+/** Returns the options that a suggested command must repeat to act on the same stack. A temporary project has none. */
+export function typedLocation(
+  context: CommandContext,
+  options: LocationOptions,
+): Pick<LocationOptions, "stack" | "cwd"> {
+  const { stack, cwd = ".", projectDirectory } = options;
+  if (projectDirectory !== undefined) return {};
+  const directory = resolve(context.cwd, cwd);
+  const isOther = stack !== undefined && stack !== currentStack(directory, context.env);
+  return { ...(isOther && { stack }), ...(directory !== context.cwd && { cwd }) };
 }
 
 /** Returns the command that the user ran quorate with, for use in suggested commands. */

@@ -9,11 +9,18 @@ interface RunningCommand {
   readonly stderr: object;
 }
 
-const locations = new WeakMap<object, EngineLocation>();
+const locations = new WeakMap<
+  object,
+  { readonly resolved: EngineLocation; readonly typed: () => Audience["location"] }
+>();
 const nodeSelections = new WeakMap<object, string>();
 
-export function markLocation({ stderr }: RunningCommand, location: EngineLocation): void {
-  locations.set(stderr, location);
+export function markLocation(
+  { stderr }: RunningCommand,
+  resolved: EngineLocation,
+  typed: () => Audience["location"],
+): void {
+  locations.set(stderr, { resolved, typed });
 }
 
 export function markProjectless({ stderr }: RunningCommand, nodeOptions: string): void {
@@ -31,5 +38,16 @@ function audienceOf({ stderr }: RunningCommand): Audience {
   if (nodeOptions !== undefined || location === undefined) return { nodeOptions };
   // Loaded lazily: only an error needs it.
   const { hasHandWrittenProgram } = require("../project/hand-written") as typeof import("../project/hand-written");
-  return { isHandWritten: hasHandWrittenProgram(location) };
+  return { isHandWritten: hasHandWrittenProgram(location.resolved), location: location.typed() };
+}
+
+/** Returns the stack that a command without --stack would act on. */
+export function currentStack(cwd: string, env: NodeJS.ProcessEnv): string | undefined {
+  const { findStack } = require("../engine/stack") as typeof import("../engine/stack");
+  try {
+    const { reference, name } = findStack({ cwd, env, stack: undefined });
+    return reference ?? name;
+  } catch {
+    return undefined;
+  }
 }

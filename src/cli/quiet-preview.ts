@@ -8,7 +8,7 @@ import type { UpRun } from "../reports/up-run";
 import type { RunRequest } from "../runs/record/recorder";
 import { stackEngine } from "../stack/choose-engine";
 import type { RunSummary } from "../stack/stack-engine";
-import { type CommandContext, type LocationOptions, locate } from "./context";
+import { type CommandContext, type LocationOptions, locate, typedLocation } from "./context";
 import { RunLog } from "./engine/run-log";
 
 /** Runs a preview. Returns the engine's result, the run's messages, and its records (the log that the plugin writes for each resource). */
@@ -20,7 +20,11 @@ export async function previewQuietly(
   const location = locate(context, options);
   const stack = findStack(location);
   const { name, project } = stack;
-  const log = new RunLog(`${name} of ${project.name}`, false, { ...order, isPreviewOnly: true });
+  const log = new RunLog(`${name} of ${project.name}`, false, {
+    ...order,
+    isPreviewOnly: true,
+    location: typedLocation(context, options),
+  });
   try {
     const run = { kind: "preview", previewOf: "up", parallel: 16, refresh: undefined, continueOnError: true } as const;
     const deployment = await stackEngine(location, stack).run({ ...run, ...log.runOptions }, (event) =>

@@ -65,6 +65,7 @@ export class ResourceContexts {
         isPulumi: configKeys !== undefined && (run === undefined || run.order.isHistoryOnly === true),
         command: requested === undefined ? "up" : "restore",
         accept: run?.order.accept,
+        location: run?.order.location,
       },
       ignoreChanges,
       probeTimeoutSeconds: run?.order.probeTimeoutSeconds,

@@ -66,6 +66,15 @@ new quorate.NodeService("runtime", ${JSON.stringify({ ...common, service: "conta
   });
   afterEach(() => site.project.remove());
 
+  it("repeats --stack and --cwd in its advice if another stack is the current one", async () => {
+    await site.inject(upgraded("cp-0"));
+    await site.project.succeed("stack", "init", "staging");
+    const location = ["--stack", "prod", "--cwd", "stacks"];
+    const refused = await json(3, "up", "--yes", ...location);
+    expect(refused.next.nextStep).to.contain(`quorate up --accept ${openIds(refused)[0]} ${location.join(" ")}`);
+    expect((await json(0, "doctor", ...location)).findings.at(-1).nextStep).to.contain(location.join(" "));
+  });
+
   it("lists a risk that --accept names in the runbook, the result, the report and the history, but not in the state", async () => {
     await site.inject(upgraded("cp-0"));
     const [id] = openIds(await json(3, "up", "--yes"));

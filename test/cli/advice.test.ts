@@ -17,6 +17,7 @@ const withoutProject = { nodeOptions: "-n cp-0=10.0.0.10 --ssh-config 'my config
 const audiences: readonly Audience[] = [
   {},
   { isHandWritten: true },
+  { location: { stack: "prod", cwd: "my site" } },
   { onlyNodes: ["cp-0", "cp-1"], accept: ["no-reason-0123456789"] },
   withoutProject,
 ];
@@ -39,7 +40,7 @@ function parseErrors(advice: Advice): readonly string[] {
   );
   return [...texts.join("\n").matchAll(/`(?:\w+=\S+ )?quorate ([^`]+)`/g)].flatMap(
     // A sentence may name a command by its first word alone.
-    ([, text = ""]) => parseErrorOf({ text, isWhole: text.includes(" ") }) ?? [],
+    ([, text = ""]) => parseErrorOf({ text, isWhole: text.replace(/ --stack prod .*/, "").includes(" ") }) ?? [],
   );
 }
 

@@ -26,7 +26,16 @@ import type { NamedDeployment } from "../../runs/doctor/deployment";
 import type { RestoreOffer } from "../../runs/doctor/restore-offers";
 import { type DeploymentDiagnosis, doctorResult } from "../../runs/doctor/result";
 import { startObservingBackups } from "../../runs/state/newest-backup";
-import { type CommandContext, commandName, locate, renderResult, runCommand, screenOf, withLocation } from "../context";
+import {
+  type CommandContext,
+  commandName,
+  locate,
+  renderResult,
+  runCommand,
+  screenOf,
+  typedLocation,
+  withLocation,
+} from "../context";
 import { markProjectless } from "../error-hint";
 import { checkWritable } from "../file-errors";
 import { refuseFoundationOptions, withFoundationOptions } from "../options/foundation";
@@ -81,7 +90,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   const nodes = nodeArguments(options, examined.nodes);
   if (!examined.isOfStack) markProjectless(context, nodes);
   const audience: Audience = examined.isOfStack
-    ? { isHandWritten: hasHandWrittenProgram(location) }
+    ? { isHandWritten: hasHandWrittenProgram(location), location: typedLocation(context, options) }
     : { nodeOptions: nodes };
   const { result, observations, declarable, offers } = await diagnose(
     { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout), audience },

@@ -89,6 +89,10 @@ export async function nodesToExamine(
     }
     return { ...nodesOfStack(state, service, controlPlanes), compare, restoreNote };
   }
+  if (!hasNodeOptions(options))
+    throw inputError("no nodes specified", {
+      hint: "use one of --node <name>=<host> (for each node), --inventory <file> or --deployment <name>; in a project, use --stack <name>",
+    });
   const nodes = await nodesOf(options, { isMasterless: options.masters === undefined });
   if (options.deployment === undefined) return undeclared(nodes);
   return { ...undeclared(nodes), deployment: { deployment: options.deployment, director: {}, answers } };

@@ -1,7 +1,7 @@
 // Runs a preview or a deployment with the stack's engine, prints its progress and its result, and records it in the history.
 
 import { resolve } from "node:path";
-import { type Advice, advice, doing, quorate } from "../../core/advice";
+import { type Advice, adviceText, doing, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { stepKey } from "../../core/planned-step";
@@ -16,7 +16,7 @@ import type { RunRequest } from "../../runs/record/recorder";
 import { pendingRestoreNote } from "../../stack/pending-restore";
 import { runSaver, saveIntervalMs } from "../../stack/run-history";
 import type { RunOptions, RunSummary, StackEngine } from "../../stack/stack-engine";
-import { type CommandContext, commandName, type LocationOptions, locate, screenOf } from "../context";
+import { type CommandContext, commandName, type LocationOptions, locate, screenOf, typedLocation } from "../context";
 import type { AcceptOptions } from "../options/accept";
 import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 import { planWithConsent } from "../risk-prompt";
@@ -126,7 +126,7 @@ async function runAndPrint(
     hasChanges,
     expectsNoChanges,
     forgets,
-    repair: isPreview && isLastOutput ? upAdvice(options) : undefined,
+    repair: isPreview && isLastOutput ? upAdvice(context, options) : undefined,
     hasUnfinishedRestore: isLastOutput && pendingRestoreNote(findStack(location)) !== "",
   });
   const result = isPreview ? (options.adjustPreview?.(usual) ?? usual) : usual;
@@ -152,7 +152,8 @@ async function runAndPrint(
 }
 
 /** Advises the `up` that runs the previewed plan. */
-function upAdvice({ stack, node = [], target = [], accept = [] }: DeployOptions): Advice {
+function upAdvice(context: CommandContext, options: DeployOptions): Advice {
+  const { stack, node = [], target = [], accept = [] } = options;
   const up = quorate(
     "up",
     ...(stack === undefined ? [] : ["--stack", stack]),
@@ -160,7 +161,7 @@ function upAdvice({ stack, node = [], target = [], accept = [] }: DeployOptions)
     ...target.flatMap((name) => ["--target", name]),
     ...accept.flatMap((id) => ["--accept", id]),
   );
-  return doing({ kind: "up" }, advice`run ${up}`);
+  return doing({ kind: "up" }, `run ${adviceText(up, { location: typedLocation(context, options) })}`);
 }
 
 /** Rejects unknown --node names. Otherwise the run would repair nothing and not say why. @throws RecoveryError "input" */
@@ -190,6 +191,7 @@ export async function preview(
     nodes: options.node ?? [],
     probeTimeoutSeconds: options.probeTimeout,
     isPreviewOnly: !keepsPlugin,
+    location: typedLocation(context, options),
     restore: options.restore,
   };
   // The project's files may be edited while a prompt waits.
@@ -235,6 +237,7 @@ export async function runAndRecord(
   const order = {
     ...orderOf(options, before?.result),
     accept: before?.accept ?? options.accept,
+    location: typedLocation(context, options),
     restore: options.restore,
   };
   const log = new RunLog(`${found.name} of ${found.project.name}`, false, order, options.accepted);

@@ -84,7 +84,10 @@ async function runPlan(
     const restores = plan.some(
       ({ kind }) => options.filesOnly === true || kind?.startsWith("etcd") || kind === "deliverPki",
     );
-    if (blockers.length > 0 && !restores) return asRefusal(before.result, hints);
+    if (blockers.length > 0 && !restores) {
+      if (options.previewOnly !== true) print("The restore was refused; this run changed nothing.");
+      return asRefusal(before.result, hints);
+    }
     if (blockers.length > 0) print("The refusals above do not hold up the restore. Their faults remain after it.");
     if (!before.deployment.succeeded || options.previewOnly === true) return before.result;
     if (options.yes !== true && !(await confirm(context, "Do you want to perform this restore?")))
@@ -98,11 +101,19 @@ async function runPlan(
 }
 
 /** Returns the options that get past the planner's blockers. */
-function hintsFor({ options, site }: CommandSession, { blockers }: RunResult): readonly string[] {
+function hintsFor({ options, site }: CommandSession, { blockers, findings }: RunResult): readonly string[] {
   const has = (code: string): boolean => blockers.some(({ reason }) => reason === code);
   const isFile = (options.snapshot ?? options.dataDir) !== undefined;
   const hints: string[] = [];
-  if (options.survivor === undefined && !isFile && options.rollBack !== true && has("etcd-restore-source"))
+  const states = findings.filter(({ kind }) => kind === "etcd-member").map(({ variant = "" }) => variant);
+  const mayLackFiles = states.some((state) => !["empty", "damaged", "isolated", "unknown"].includes(state));
+  if (
+    options.survivor === undefined &&
+    !isFile &&
+    options.rollBack !== true &&
+    mayLackFiles &&
+    has("etcd-restore-source")
+  )
     hints.push("if the members only lack files, run the same command with --files-only");
   if (
     isFile &&
@@ -170,9 +181,9 @@ function closingLines(
 ): readonly string[] {
   const isHealthy = exitCode === exitCodes.asWanted;
   if (!isRestored) return [isHealthy ? keptOwnData : nextStepLine(`fix the error above, then ${retry}`)];
-  const command = (words: string): string =>
-    options.derived?.command(words) ?? `${commandName()} ${words} --stack ${stack.name}`;
-  const target = options.derived?.nodeOptions ?? `--stack ${stack.name}`;
+  const command = (words: string): string => options.derived?.command(words) ?? `${commandName()} ${words} ${target}`;
+  const cwd = options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`;
+  const target = options.derived?.nodeOptions ?? `--stack ${stack.name}${cwd}`;
   const undo =
     replacedData && `${commandName(context.env)} restore --roll-back --snapshot ${quoteWord(replacedData)} ${target}`;
   const lines = ["etcd was restored.", ...(undo ? [`to return to the data from before the restore: ${undo}`] : [])];

@@ -43,8 +43,9 @@ import { openSource, type RestoreData, requestedPoint, retryAdvice } from "../..
 import { stackEngine } from "../../stack/choose-engine";
 import { findSite } from "../backup/site";
 import { openWithConsent } from "../backup/source-consents";
-import { type CommandContext, locate, renderResult, requireConsent } from "../context";
+import { type CommandContext, locate, renderResult, requireConsent, typedLocation } from "../context";
 import { checkWritable } from "../engine/run-log";
+import { withFittingHint } from "../error-hint";
 import { resultOfError } from "../error-result";
 import { writeData } from "../screen";
 import { fileLines } from "./file-text";
@@ -109,7 +110,9 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
     result = await restoreFrom({ ...session, options: { ...options, ...consented } }, source);
   } catch (error) {
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;
-    const blocker = blockerOf(error);
+    const blocker = blockerOf(error, { location: typedLocation(context, options) });
+    if (blocker === undefined) withFittingHint(context, error);
+    else Object.assign(error, { hint: blocker.nextStep });
     result = runResult({ ...resultOfError("restore", error, exitCodes.blocked), blockers: blocker ? [blocker] : [] });
     if (options.json !== true)
       notify(`refused${blocker ? ` (${blocker.reason})` : ""}: ${printable(errorText(error))}`);

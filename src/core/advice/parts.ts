@@ -34,6 +34,8 @@ export interface Audience {
   readonly isPulumi?: boolean | undefined;
   /** Set in a run without a project: the options that select the nodes, quoted for a shell. */
   readonly nodeOptions?: string | undefined;
+  /** The reader's `--stack` and `--cwd`. Without them, a command would act on the current stack, which may be another cluster. */
+  readonly location?: { readonly stack?: string | undefined; readonly cwd?: string | undefined } | undefined;
   /** The command that takes `--accept`, such as "restore" or "backup create". Default: "up". */
   readonly command?: string | undefined;
   /** The IDs that `up` was given with `--accept`. Its next run needs them again. */

@@ -93,14 +93,26 @@ function acceptText(ids: readonly string[], audience: Audience): string {
   return `run ${commandText(["up", ...onlyNodes.flatMap((node) => ["--node", node]), ...earlier, ...flags], audience)}`;
 }
 
-function commandText(words: readonly string[], { nodeOptions }: Audience, environment?: string): string {
+function commandText(words: readonly string[], { nodeOptions, location }: Audience, environment?: string): string {
   const all = [environment, "quorate", ...words.map(quoteWord)];
+  if (nodeOptions === undefined) all.push(...locationOptions(words, location));
   if (nodeOptions !== undefined && needOf(words) === "nodes") {
     const lacksSource = words[0] === "restore" && !words.some((word) => restoreSources.includes(word));
     if (lacksSource) all.splice(3, 0, "--store", "STORE");
     all.push(nodeOptions);
   }
   return `\`${all.filter(Boolean).join(" ")}\``;
+}
+
+const stacklessCommands = ["demo", "drill", "explain", "fleet", "init", "salvage", "stack"];
+
+function locationOptions(words: readonly string[], { stack, cwd }: Audience["location"] = {}): readonly string[] {
+  if (stacklessCommands.includes(words[0] ?? "") || needOf(words) === "nothing") return [];
+  const nodeFlags = ["-n", "--node", "--inventory", "--deployment", "--kubeconfig", "--local"];
+  if (needOf(words) === "nodes" && words.some((word) => nodeFlags.includes(word))) return [];
+  return Object.entries({ "--stack": stack, "--cwd": cwd }).flatMap(([flag, value]) =>
+    value === undefined || words.includes(flag) ? [] : [flag, quoteWord(value)],
+  );
 }
 
 const restoreSources = ["--store", "--snapshot", "--survivor", "--data-dir"];

@@ -40,6 +40,10 @@ const runOrderSchema = z.object({
     .boolean()
     .optional()
     .describe("A preview leaves out etcd's data hashes unless its plan depends on them."),
+  location: z
+    .object({ stack: z.string().optional(), cwd: z.string().optional() })
+    .optional()
+    .describe("The command's `--stack` and `--cwd`, which the commands in its advice repeat."),
   isHistoryOnly: z.boolean().optional().describe("No command prints this record: the run is a plain `pulumi up`."),
   isPreviewOnly: z.boolean().optional().describe("No update follows over the same connections."),
   shown: z.array(z.string()).readonly().optional().describe("The `stepKey` of each step that the preview showed."),

@@ -2,7 +2,7 @@
 
 import type { Blocker } from "../../control-plane/control-plane-plan";
 import type { restoreReasons } from "../../control-plane/restore-reasons";
-import type { Advice } from "../../core/advice";
+import type { Advice, Audience } from "../../core/advice";
 import { adviceText, worded } from "../../core/advice";
 import { blockedError, type RecoveryError } from "../../core/errors";
 import type { NextAction } from "../../core/next-action";
@@ -24,7 +24,7 @@ export function refusal(reason: keyof typeof restoreReasons, given: Refusal): Re
   return error;
 }
 
-export function blockerOf(error: RecoveryError): Blocker | undefined {
+export function blockerOf(error: RecoveryError, reader: Audience): Blocker | undefined {
   const [blocker, risks] = [blockers.get(error), error.risks ?? []];
-  return blocker && worded({ ...blocker, ...(risks.length > 0 && { risks }) }, { command: "restore" });
+  return blocker && worded({ ...blocker, ...(risks.length > 0 && { risks }) }, { ...reader, command: "restore" });
 }

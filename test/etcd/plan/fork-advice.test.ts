@@ -141,3 +141,25 @@ describe("the advice for a lost quorum", () => {
     expect(blocker?.nextActions?.at(-1)).to.deep.equal({ kind: "restore", source: { kind: "newest-backup" } });
   });
 });
+
+describe("the advice when no member has the recorded cluster's data in its directory", () => {
+  const everywhere = (how: Change) =>
+    nodeNames(3).reduce((views, node) => change(views, node, how), healthyViews(three, nodeNames(3)));
+
+  it("is to look for moved data before a restore", () => {
+    expect(`${plan(everywhere(wiped)).blockers[0]?.nextStep}`).to.match(/^if the data was only moved/);
+  });
+
+  it("is to declare the directory that etcd's definition names", () => {
+    const others = [{ path: "/srv/etcd/member", writtenAtSeconds: 9, clusterId: three.clusterId, isNamed: true }];
+    const moved: Change = (etcd) => ({ ...wiped(etcd), settings: undefined, data: { ...wiped(etcd).data, others } });
+    expect(`${plan(everywhere(moved)).blockers[0]?.nextStep}`).to.match(
+      /^[^`]*cp-2.dataDirectory: \/srv\/etcd, run `quorate up`/,
+    );
+  });
+
+  it("does not call the data of a restored cluster lost", () => {
+    const { blockers } = plan(everywhere(stopped), { ...recorded, lastClusterId: id(7) });
+    expect(blockers.at(-1)?.message).to.contain("the data on cp-0, cp-1, cp-2 is from another cluster");
+  });
+});

@@ -26,7 +26,15 @@ import { renderAccepted } from "../../../reports/text/result-text";
 import { exitCodes, sentence } from "../../../reports/text/verdict";
 import { openNodes, withNodes } from "../../../runs/open/nodes";
 import { type DeclaredControlPlane, declaredControlPlanes } from "../../../stack/declared-control-planes";
-import { type CommandContext, commandName, confirm, type LocationOptions, locate, renderResult } from "../../context";
+import {
+  type CommandContext,
+  commandName,
+  confirm,
+  type LocationOptions,
+  locate,
+  renderResult,
+  typedLocation,
+} from "../../context";
 import type { AcceptOptions } from "../../options/accept";
 import { captureAdoption } from "./adoption";
 import { countFileChanges, keptFileFindings, keptFindings, renderDiff, renderFinding } from "./text";
@@ -191,11 +199,18 @@ async function compare(
     const cause = `${relative(from)} ${reason}, so it is left unchanged and this stack gets its own copy in ${relative(to)}`;
     notes.push(note("manifests-copied", stack.name, cause));
   }
+  const reader = { location: typedLocation(context, options) };
   const shown = {
     adopted,
     adoptedFiles,
-    kept: [...update.kept, ...allWorded(keptFiles.filter(({ kind }) => kind !== "edited"))],
-    findings: allWorded([...keptFindings(update), ...notes]),
+    kept: [
+      ...update.kept,
+      ...allWorded(
+        keptFiles.filter(({ kind }) => kind !== "edited"),
+        reader,
+      ),
+    ],
+    findings: allWorded([...keptFindings(update), ...notes], reader),
   };
   return {
     ...(mapStrings(shown, (text) => mask(String(withoutPasswords(text)))) as typeof shown),

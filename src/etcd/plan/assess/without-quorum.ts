@@ -90,8 +90,15 @@ export function judgeLostQuorum(
     if (failing.length > 0)
       return `${wholeNodes.length} of the members can run, but etcd fails to start on ${failing.join(", ")}`;
     const others = undeclared.map(describeVoter).join("; ");
+    const foreign = allViews.filter((view) => !own.includes(view)).map(({ node }) => node);
+    if (wholeNodes.length === 0 && foreign.length > 0 && others === "")
+      return `the data on ${foreign.join(", ")} is from another cluster than the ${membership.identity.origin} one`;
     const remaining = wholeNodes.length === 1 ? "member still has its data" : "members still have their data";
-    return `only ${wholeNodes.length} declared ${remaining}${others === "" ? "" : `; undeclared voters in the member list: ${others}`}`;
+    const left =
+      wholeNodes.length === 0
+        ? "no declared member has usable data in its data directory"
+        : `only ${wholeNodes.length} declared ${remaining}`;
+    return `${left}${others === "" ? "" : `; undeclared voters in the member list: ${others}`}`;
   };
   const summary = `no quorum: ${countText(needed, "voter is", "voters are")} needed; ${describeRest()}${isConfirmed ? "" : "; the unreachable nodes may still have a quorum"}`;
   return {

@@ -117,7 +117,7 @@ function discardOf(input: EtcdPlanInput, restore: EtcdRestore, worst: HeldData, 
       isRefilled:
         source.kind === "snapshot" && source.aboveRevision === undefined && lost.every((copy) => copy.isRefilled),
     },
-    summary: `discard the data of etcd cluster ${cluster} on ${nodes}`,
+    summary: `discard the data of etcd cluster ${cluster} on ${nodes}${differences[worst.relation] ?? ""}; it is archived there`,
   });
   // A rollback ends the quorum itself, so its consent outlasts the quorum. The consent for a cluster without one ends when it returns.
   const isRollBack = source.kind === "snapshot" && source.replacesClusters !== undefined;
@@ -140,6 +140,12 @@ function lastingRevision(input: EtcdPlanInput, { source }: EtcdRestore, { cluste
     .map(({ node, etcd }) => revisionHeldBy(etcd) ?? input.history.sourceComparison?.members[node]?.revision)
     .findLast((revision) => revision !== undefined);
 }
+
+const differences: Partial<Record<HeldData["relation"], string>> = {
+  newer: ", which is newer than the source",
+  foreign: ", which has another history than the source",
+  unknown: ", which may be newer than the source",
+};
 
 function describeLoss(worst: HeldData, nodes: string, source: string, sourceRevision: number | undefined): string {
   const { node, relation, revision = "unknown", clusterId = unknownCluster } = worst;

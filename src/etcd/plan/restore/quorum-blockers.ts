@@ -1,13 +1,14 @@
 // Blockers for a cluster that has no quorum and is not being restored. Each blocker says how to recover.
 
-import { advice, commandFor, quorate, withoutActions } from "../../../core/advice";
+import { advice, commandFor, inProject, quorate, withoutActions } from "../../../core/advice";
 import { restoreNewestBackup } from "../../../core/next-action";
 import { type EtcdUnknownReason, type ForeignCluster, observedViews } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { answered, clusterHeldBy } from "../../observation";
-import { etcdOf, type Planning } from "../../planning";
+import { etcdOf, hasNeverJoined, type Planning } from "../../planning";
 import { isEmptyStore } from "../adopt";
 import { isForeign } from "../assess/cluster-identity";
+import { findMovedData } from "../assess/moved-data";
 import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
 import { findMembership, isRetiredVoter, undeclaredVoters } from "../assess/voters";
 import { servingClusters } from "../assess/votes";
@@ -38,8 +39,27 @@ export function lostBlocker(planning: Planning): EtcdBlocker {
     "etcd-quorum-lost",
     survivorNode(planning),
     `${planning.assessment.clusterState.summary}; \`up\` does not restore on its own, because that can lose acknowledged writes`,
-    { text: advice`${first}${text}`, choices, actions },
+    { text: advice`${first}${movedDataFirst(planning)}${text}`, choices, actions },
   );
+}
+
+/** Data that was only moved needs no restore, and is newer than any backup. */
+function movedDataFirst(planning: Planning): Advice["text"] {
+  const views = observedViews(planning.input.views);
+  const keys = views.flatMap(({ node, etcd }) => {
+    const member = planning.input.etcd.members[node];
+    const moved = member && findMovedData(etcd, member.name);
+    return moved === undefined ? [] : `etcd.members.${node}.dataDirectory: ${moved}`;
+  });
+  if (keys.length > 0)
+    return inProject(
+      advice`if the data was moved on purpose, set ${keys.join(" and ")}, run ${quorate("up")} to start etcd, then ${quorate("capture", "--update")}; otherwise `,
+    );
+  const isGone = views.length > 0 && views.every(({ etcd }) => hasNeverJoined(etcd));
+  // The probe looks only next to the data directory, and where etcd's definition points.
+  return isGone && unusedDataOf(planning).length === 0
+    ? "if the data was only moved or unmounted, put it back; otherwise "
+    : "";
 }
 
 /** Counts the voters that are neither declared nor retired. They may still be running. */
@@ -94,7 +114,7 @@ export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }
   // guard: advise-roll-back-over-restored-data
   if (adoption !== undefined && away.length === 0 && nodes.some((node) => mayBeRestored(planning, node)))
     return advisedBlocker("etcd-forked", nodes[0] ?? "", message, {
-      text: advice`if the cluster was restored since the last \`up\`, this is its newest data: to keep it, ${adoption.text}; only ${withoutActions(back.text)}`,
+      text: advice`if the cluster was restored since the last \`up\`, this is its newest data: to keep it, ${adoption.text}; only if this cluster lacks your data, run ${withoutActions(commandFor({ ...restore, rollBack: false }))} to restore ${source}`,
       actions: [{ kind: "investigate" }],
       risks: adoption.risks,
     });

@@ -21,7 +21,7 @@ import { isSameId, type MemberId } from "../../member-id";
 import { revisionHeldBy } from "../../observation";
 import type { Planning } from "../../planning";
 import { settingsOf } from "../../planning";
-import { heldClusters, isClusterInUse, isForeign } from "../assess/cluster-identity";
+import { heldClusters, isClusterInUse, isForeign, isRestoreLeftOver } from "../assess/cluster-identity";
 import { minimumRevisionOf } from "../assess/minimum-revision";
 import { restoreOf, unusedDataOf } from "../assess/unused-data";
 import { findMembership, isNewMachine } from "../assess/voters";
@@ -168,7 +168,10 @@ export function adviseSources(
   );
   // The plan does not open the policy's store.
   const newer = sources[0]?.kind === "snapshot" ? advice`${quorate("backup", "list")} shows newer data` : undefined;
-  const doubt = mayLackData ? "this cluster lacks your data" : newer;
+  const { etcd, history } = planning.input;
+  // A refused restore must not advise itself.
+  const isRestoring = etcd.restore !== undefined && !isRestoreLeftOver(etcd, history);
+  const doubt = mayLackData && !isRestoring ? "this cluster lacks your data" : newer;
   const lost = doubt === undefined ? "" : advice`if ${doubt}, run ${commandFor(restoreNewestBackup)}; otherwise `;
   const replay = replayFirst(planning, sources);
   const replayed =
@@ -219,7 +222,7 @@ function offerServing(planning: Planning, { quorum }: ServingSource): Offer {
   const needsRevision = isSameId(history.lastClusterId, clusterId) && (isBehind || !hasRival);
   // An emptied member has the recorded cluster ID too.
   const which = isOwn && !(isBehind && needsRevision) ? `the ${identity.origin} cluster` : "the cluster";
-  const when = isForeign(identity, clusterId) ? ", if it was restored manually or by kubespray" : "";
+  const when = isForeign(identity, clusterId) ? ", if another operator or tool has restored it" : "";
   const cost = " (the other nodes archive their data and rejoin)";
   return {
     title: `keep ${which} running on ${nodes.join(", ")}, revision ${revision}${hasRival ? cost : when}`,
