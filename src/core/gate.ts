@@ -37,6 +37,8 @@ export interface Standing<Refusal> {
   readonly reason: "fault" | "difference" | undefined;
   /** True if the service normally has other copies, and none is known to work. */
   readonly isLastCopy?: boolean;
+  /** The service that stops with it, if that is not the thing itself. */
+  readonly serves?: string;
   /** Changes when the thing is restarted or replaced. */
   readonly incarnation: string;
   readonly hazards?: readonly Hazard<Refusal>[];
@@ -81,9 +83,10 @@ function hazardsOf<Step, Refusal>(
   step: Step,
   situation: Situation<Step, Refusal>,
 ): readonly Hazard<Refusal | Blocker<GateReason>>[] {
-  const { state, reason, isLastCopy, incarnation, hazards = [] } = situation.assess(disturbance, step);
+  const { state, reason, isLastCopy, serves, incarnation, hazards = [] } = situation.assess(disturbance, step);
   if (state === "down") return hazards;
-  const { where, subject } = disturbance;
+  const { where } = disturbance;
+  const subject = serves ?? disturbance.subject;
   const hazard = (kind: "no-reason" | "last-copy", code: GateReason, why: string, nextStep: string) => ({
     refusal: { reason: code, where, message: `${where}: refusing to ${situation.describe(step)}: ${why}`, nextStep },
     risk: { kind, where, facts: { subject, incarnation }, summary: `${situation.describe(step)}, although ${why}` },

@@ -1,4 +1,5 @@
-// The one table of risks, and of the flags and keys that accept them. No rule reads those flags and keys.
+// The one table of risks, and of the flags and keys that accept them.
+// The keys that name a cluster, a revision, a member or a CA are also inputs of the assessment. No rule reads the others.
 
 import { isSameVersion } from "../version";
 import type { RestoreConsents } from "./restore-facts";

@@ -11,6 +11,9 @@ export class FileJudge {
   /** The node on which `up` first wrote each content that stops a reader, by the reader's error. */
   private readonly triedOn = new Map<string, string>();
 
+  /** The nodes on which the owner has accepted the revert of a file that an upgrade needs. */
+  readonly revertsOn = new Set<string>();
+
   /** `edits` are the texts that the owner has put into the declaration. `up` may try them on one node. */
   constructor(private readonly edits: readonly string[]) {}
 
@@ -29,7 +32,7 @@ export class FileJudge {
       const isEdit = Object.values(diskOf(after, node).files).some(({ text }) =>
         this.edits.some((edit) => text?.includes(edit)),
       );
-      if (!isEdit)
+      if (!isEdit && !this.revertsOn.has(node))
         violations.push({ checker: "needed-file-kept", text: `a working file on ${node} was reverted: ${error}` });
       if (first !== node)
         violations.push({ checker: "bad-file-on-one-node", text: `${node} was broken like ${first}: ${error}` });

@@ -213,7 +213,9 @@ class Player {
           const kill = { node: event.step.node, how: "kill-operator", afterEffects, script, skip: 0 } as const;
           void holder.change((now) => ({ world: { ...now, interruptions: [kill] }, result: undefined }));
         }
-        if (event.kind === "planned") outcome.noteAccepted(event.plan.accepted ?? []);
+        const accepted = event.kind === "planned" ? (event.plan.accepted ?? []) : [];
+        if (event.kind === "planned") outcome.noteAccepted(accepted);
+        for (const { kind, where } of accepted) if (kind === "revert-file") judge.files.revertsOn.add(where);
         if (event.kind === "step-started") outcome.noteStep(event.step.kind);
         isCancelled ||= event.kind === "step-ended" && event.step.kind === until;
       },

@@ -95,10 +95,10 @@ describe("the last working API server", function () {
   const withLastServer = (cluster: FileCluster) =>
     cluster.suffer([lost("cp-1", apiServer), lost("cp-2", apiServer), lost("cp-0", "kube-scheduler")]);
 
-  function withEdit(): FileCluster {
+  function withEdit(pod = apiServer, flag = "--v=4"): FileCluster {
     const cluster = withLastServer(new FileCluster(3));
     const nodes = mapValues(cluster.controlPlane.nodes, (node) =>
-      replaced(node, `"command":["${apiServer}"`, `"command":["${apiServer}","--v=4"`),
+      replaced(node, `"command":["${pod}"`, `"command":["${pod}","${flag}"`),
     );
     return Object.assign(cluster, { controlPlane: { ...cluster.controlPlane, nodes } });
   }
@@ -116,6 +116,16 @@ describe("the last working API server", function () {
     const { steps, plan } = await cluster.up();
     expect([steps, kindsOf(plan)]).to.deep.equal([["cp-0 writeManifest kube-scheduler.yaml"], ["last-copy"]]);
     expect((await accept(cluster).up()).steps).to.deep.equal(["cp-0 writeManifest kube-apiserver.yaml"]);
+  });
+
+  it("keeps its etcd member until another API server works", async () => {
+    const cluster = withEdit("etcd", "--log-level=warn");
+    const { nodes } = cluster.controlPlane;
+    const others = new FileCluster(3).controlPlane.nodes;
+    cluster.controlPlane = { ...cluster.controlPlane, nodes: { ...others, "cp-0": nodes["cp-0"] } };
+    const { steps, plan } = await Object.assign(cluster, { onlyNodes: ["cp-0"] }).up();
+    expect([steps.includes("cp-0 etcdStartMember cp-0"), kindsOf(plan)]).to.deep.equal([false, ["last-copy"]]);
+    expect(await Object.assign(cluster, { onlyNodes: [] }).repair()).to.include("cp-0 etcdStartMember cp-0");
   });
 
   it("gets it without consent once the run has repaired another one", async () => {

@@ -44,7 +44,8 @@ export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
       assess(disturbance, step) {
         const standing = standingOf(disturbance, step, plan, facts);
         const hazards = finders.flatMap((find) => find(disturbance, step));
-        const isCopyComing = standing.isLastCopy && plan.steps.some((other) => startsCopy(other, disturbance));
+        const service = { where: disturbance.where, subject: standing.serves ?? disturbance.subject };
+        const isCopyComing = standing.isLastCopy && plan.steps.some((other) => startsCopy(other, service));
         if (!isCopyComing || standing.reason !== "difference" || standing.state !== "works")
           return { ...standing, hazards };
         postponed.add(step);

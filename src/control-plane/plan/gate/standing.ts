@@ -21,6 +21,8 @@ import type { ScopeFacts } from "../holds/facts";
 type State = Standing<never>;
 type Reason = State["reason"];
 
+const apiServer = "kube-apiserver";
+
 export const nothingAtStake: State = { state: "down", reason: undefined, incarnation: "" };
 
 export function standingOf(disturbance: Disturbance, step: Step, plan: Plan, facts: ScopeFacts): State {
@@ -48,9 +50,15 @@ function ofMember({ kind, where, subject }: Disturbance, plan: Plan, facts: Scop
     const at = nodeAt(drift.node, facts);
     return drift.kind.startsWith("etcd-") || (at !== undefined && isAbout(drift, memberOf(at) ?? "etcd"));
   };
+  const reasons = plan.drifts.filter(isReason);
+  const isForManifest = reasons.length > 0 && reasons.every((drift) => drift.kind === "manifest-differs");
+  const at = kind === "vote" && isForManifest && member?.state === "voting" ? nodeAt(node, facts) : undefined;
+  // The API server next to a static pod's member uses only that member.
+  if (at !== undefined && isWorking(at, apiServer) && mayRunManifest(at, memberOf(at) ?? "etcd", []))
+    return { ...ofProcess(at, apiServer, [], facts), reason: "difference", serves: apiServer };
   return {
     state: member?.state === "voting" ? "works" : "unknown",
-    reason: quorum === undefined || plan.drifts.some(isReason) ? "fault" : undefined,
+    reason: quorum === undefined || reasons.length > 0 ? "fault" : undefined,
     incarnation: `${member?.entry?.id} ${incarnationOf(node, "etcd", facts)}`,
   };
 }

@@ -102,9 +102,11 @@ function restore(file: KeyState, fault: string, facts: KeyFacts): Partial<KeyPla
     { kind: "fix-node", node, problem: "certificates" },
     ...(source.isInBackup === true ? [{ kind: "restore-pki", node, paths: [path] } as const] : []),
   ];
+  const keep = advice`to keep the live file, run ${commandFor({ kind: "update-declaration" })}`;
+  const nextStep = "live" in file ? advice`${source.nextStep}; ${keep}` : source.nextStep;
   return {
     drifts,
-    blockers: [{ reason: "key-file-lost", where: node, ...texts, nextStep: source.nextStep, nextActions }],
+    blockers: [{ reason: "key-file-lost", where: node, ...texts, nextStep, nextActions }],
   };
 }
 

@@ -2,14 +2,16 @@
 
 import type { Prng } from "../../../core/prng";
 import type { EpisodeEvent } from "../script";
-import { maybe, someOf } from "./files";
+import { drawRotation, maybe, someOf, upgrade } from "./files";
 import { drawOrdinaryFault, fault, type KubeadmSituation, settles } from "./kubeadm";
 
 type Events = readonly EpisodeEvent[];
 
 const up: EpisodeEvent = { kind: "up" };
 const write: EpisodeEvent = { kind: "clients-write", revisions: 20 };
-const consents: Events = [up, { kind: "consent" }];
+const upOnFirst: EpisodeEvent = { kind: "up", nodes: ["cp-0"] };
+const consent: EpisodeEvent = { kind: "consent" };
+const consents: Events = [up, consent];
 
 function breakScheduler(node: string): EpisodeEvent {
   const typo = { from: "scheduler.conf", to: "scheduler.cnf" };
@@ -18,6 +20,14 @@ function breakScheduler(node: string): EpisodeEvent {
 
 function removeApiServer(node: string): EpisodeEvent {
   return fault({ kind: "manifest-removed", node, fileName: "kube-apiserver.yaml" });
+}
+
+function withoutPeers(nodes: readonly string[]): Events {
+  return [...nodes.filter((node) => node !== "cp-0").map(removeApiServer), settles];
+}
+
+function powerOff(node: string): EpisodeEvent {
+  return fault({ kind: "power-lost", node });
 }
 
 export function stopEverything(node: string): Events {
@@ -56,7 +66,7 @@ export const decisionSituations: Readonly<Record<string, KubeadmSituation>> = {
     ...drawTuning(prng, someOf(prng, nodes)),
     ...prng.pick<Events>([
       nodes.slice(1).map(removeApiServer),
-      nodes.slice(1, 2).map((node) => fault({ kind: "power-lost", node })),
+      nodes.slice(1, 2).map(powerOff),
       someOf(prng, nodes).flatMap(stopEverything),
     ]),
     settles,
@@ -79,5 +89,15 @@ export const decisionSituations: Readonly<Record<string, KubeadmSituation>> = {
       ],
       [...nodes.map((node) => ({ kind: "mark-unverified", node }) as const), ...drawTuning(prng, nodes), ...consents],
       [{ kind: "edit-files", from: "maxPods: 110", to: "maxPods: 110\nclusterDomain: a" }, ...consents],
+      [...drawTuning(prng, ["cp-0"]), ...withoutPeers(nodes), upOnFirst, consent, upOnFirst],
+      [{ kind: "edit-files", from: "level: Metadata", to: "level: Request" }, ...withoutPeers(nodes), upOnFirst],
+      [
+        { kind: "edit-files", from: "maxPods: 110", to: "maxPods: 200" },
+        ...nodes.slice(1, 2).map(powerOff),
+        ...consents,
+        up,
+      ],
+      [...nodes.flatMap((node) => upgrade(node, false)), ...consents, up],
+      [...drawRotation(prng, nodes), ...consents, up],
     ]),
 };

@@ -82,7 +82,7 @@ export function drawRotation(prng: Prng, nodes: readonly string[]): Events {
 }
 
 /** The new kubelet has dropped a flag. Source: kubernetes CHANGELOG-1.34 (--register-schedulable). */
-function upgrade(node: string, withControlPlane: boolean): Events {
+export function upgrade(node: string, withControlPlane: boolean): Events {
   const flag = "--register-schedulable=true ";
   return [
     ...(withControlPlane ? [fault({ kind: "owner-upgraded", node, kubernetes: "v1.34.3" }), settles] : []),
