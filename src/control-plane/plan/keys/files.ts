@@ -100,13 +100,12 @@ function restore(file: KeyState, fault: string, facts: KeyFacts): Partial<KeyPla
   const texts = aboutNode(node, `${path} ${fault}, and cannot be restored: ${source.why}`);
   const nextActions: readonly NextAction[] = [
     { kind: "fix-node", node, problem: "certificates" },
+    ...("live" in file ? [{ kind: "update-declaration" } as const] : []),
     ...(source.isInBackup === true ? [{ kind: "restore-pki", node, paths: [path] } as const] : []),
   ];
-  const keep = advice`to keep the live file, run ${commandFor({ kind: "update-declaration" })}`;
-  const nextStep = "live" in file ? advice`${source.nextStep}; ${keep}` : source.nextStep;
   return {
     drifts,
-    blockers: [{ reason: "key-file-lost", where: node, ...texts, nextStep, nextActions }],
+    blockers: [{ reason: "key-file-lost", where: node, ...texts, nextStep: source.nextStep, nextActions }],
   };
 }
 
