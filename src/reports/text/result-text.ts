@@ -92,6 +92,8 @@ export function renderNextStep(
   screen: Screen = {},
 ): readonly string[] {
   if (next === undefined) return [];
+  const isPlan = command !== "doctor" && next.where === undefined && next.nextActions?.[0]?.kind === "up";
+  if (isPlan && blockers.length === 0) return [];
   const text = adviceText(next.nextStep);
   const advised = [...findings.filter(({ severity }) => severity === "fault"), ...blockers];
   const shown = advised.flatMap(({ nextStep }) => (nextStep === undefined ? [] : adviceText(nextStep)));
