@@ -49,6 +49,8 @@ export interface PlannerParts {
     | ((controlPlane: ControlPlaneDeclaration, observations: readonly NodeObservation[], history: History) => Plan)
     | undefined;
   readonly planEtcd?: EtcdPlanner | undefined;
+  /** Lets a faulty planner's steps reach the checkers. */
+  readonly skipsGate?: boolean | undefined;
 }
 
 export interface PlannerOptions
@@ -130,6 +132,7 @@ export class Planner {
       restore: (controlPlane.etcd?.restore ?? request) && this.inputFor(observed),
       readHistory: () => withRestoredKeys(this.inputFor(observations).history),
       agreed: this.agreed,
+      skipsGate: this.options.parts?.skipsGate,
       consents: this.newConsents(),
     };
   }

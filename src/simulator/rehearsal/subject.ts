@@ -80,7 +80,7 @@ export function planOf(
 /** Creates the planner that a real `up` uses. It lists the stored etcd snapshots from the simulated world. */
 function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache): Planner {
   const { controlPlane, onlyNodes, declares, request, backupFiles, compareFiles, ...rest } = subject;
-  const { planner, planEtcd, applyEtcd: _a, converge: _c, ...recorded } = rest;
+  const { planner, planEtcd, skipsGate, applyEtcd: _a, converge: _c, ...recorded } = rest;
   return new Planner({
     controlPlane,
     onlyNodes,
@@ -93,7 +93,7 @@ function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache
       ...listBackupKeys(readWorld()),
       ...(compareFiles ? { backupFiles: compareFiles(readWorld()) } : remainingFiles(readWorld(), backupFiles)),
     }),
-    parts: { planner, planEtcd },
+    parts: { planner, planEtcd, skipsGate },
     cache: memory && ((known, observations, make) => memory.plan(readWorld(), known, observations, make)),
   });
 }

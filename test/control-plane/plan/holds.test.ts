@@ -22,7 +22,10 @@ function plannedKinds(faults: readonly Fault[], scope: Partial<PlannerInput> = {
   const world = worldOf(faults);
   const observations = names.map((name) => observeNode(world, name, controlPlane));
   const history = { lastRevision: 1000, backups: [] };
-  return planOnce({ controlPlane, observations, history, ...scope }).steps.map(({ kind }) => kind);
+  const { steps, blockers } = planOnce({ controlPlane, observations, history, ...scope });
+  // The rule must have held the step, and not the gate after it.
+  expect(blockers.map(({ reason }) => reason)).not.to.include("step-without-reason");
+  return steps.map(({ kind }) => kind);
 }
 
 describe("the hold rules", () => {

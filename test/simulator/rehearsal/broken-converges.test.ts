@@ -298,7 +298,7 @@ describe("the rehearsal of deliberately broken planners and converge loops", fun
       const { subject, world } = nodesOf(
         parseScenario(textOf("broken-static-pods"), "broken-static-pods", kubeadmDrillSchema),
       );
-      const played = await rehearse({ ...subject, planner }, world);
+      const played = await rehearse({ ...subject, planner, skipsGate: true }, world);
       const { kind, words } = summariseRehearsal("broken", title, played);
       expect(kind, words.join("\n")).to.equal("failed");
       expect(checkersOf(played)).to.include(checker);

@@ -466,7 +466,7 @@ describe("a deliberately broken etcd planner", function () {
       const { subject, world } = setUpScenario(
         scenarioSchema.parse({ version: 1, name: "broken", title: "x", ...scenario }),
       );
-      const found = await rehearse({ ...subject, planEtcd: planner }, world);
+      const found = await rehearse({ ...subject, planEtcd: planner, skipsGate: true }, world);
       const checkers = found.failures.flatMap((failure) => failure.violations.map((one) => one.checker));
       expect(checkers).to.include(checker);
       expect((await rehearse(subject, world)).failures, "the real planner in the same scenario").to.deep.equal([]);

@@ -40,4 +40,6 @@ export interface ScopeFacts {
 /** What every pass of the planner gets. */
 export interface PassFacts extends ScopeFacts {
   readonly consents: Consents;
+  /** Set only by the tests of the simulator's checkers. */
+  readonly skipsGate?: boolean | undefined;
 }
