@@ -122,7 +122,9 @@ describe("a broken kubeadm cluster without a project", function () {
 
   it("keeps a repaired manifest until it is adopted [guard: unverified-manifest, verify-broken-cluster, declare-identity-of-broken-cluster]", async () => {
     const kubeletStopped: Fault = { kind: "service-stopped", node: "cp-1", service: "kubelet" };
-    await capture(await discover(3, misspeltScheduler("cp-0"), kubeletStopped), "adopt");
+    const seen = await discover(3, misspeltScheduler("cp-0"), kubeletStopped);
+    for (const { etcd } of seen.observations) etcd.value.kubeSystem = { uid: "11111111-2222-3333-4444-555555555555" };
+    await capture(seen, "adopt");
     expect(config()["quorate:etcd"]).not.to.have.property("identity");
     expect(config()["quorate:nodes"]["cp-0"].unverified).to.contain("kube-scheduler");
     await run(0, "stack", "init", "prod");

@@ -4,7 +4,7 @@ import { advice, inProgram, isSameAdvice, quorate, stackKey } from "../../../cor
 import { observedViews } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { isSameId } from "../../member-id";
-import { answered } from "../../observation";
+import { answered, type EtcdObservation } from "../../observation";
 import { databaseBytes, etcdOf, isBlank, type Planning, settingsOf } from "../../planning";
 import { replacedClusters } from "../assess/cluster-identity";
 import { findMembership, isNewMachine } from "../assess/voters";
@@ -187,8 +187,8 @@ function reusedNameBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker |
     if (!isSameId(answered(etcd.status)?.clusterId, goal.clusterId) && !isRestoredData(etcd, goal)) return false;
     if (["crash-looping", "damaged", "quarantined"].includes(state)) return true;
     // If the restore creates a single member, any second member of that cluster joined later, which proves that the restore has finished.
-    // If the restore creates all members at once, a second member proves nothing.
-    if (goal.nodes.length > 1) return false;
+    // If the restore creates all members at once, only a write proves that.
+    if (goal.nodes.length > 1) return hasAcceptedWrites(etcd, snapshotOn(planning, goal, node)?.revision, goal);
     return !goal.nodes.includes(node) || (answered(etcd.members) ?? etcd.loggedMembers ?? []).length > 1;
   });
   const isRecorded = isSameId(planning.input.history.lastClusterId, goal.clusterId);
@@ -201,4 +201,12 @@ function reusedNameBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker |
     `the restore "${goal.restore.name}" has already been run: ${evidence}`,
     adviseRecovery(planning),
   );
+}
+
+/** Such a restore does not bump the revision. Until it has had a quorum, its log has one entry for each member. */
+function hasAcceptedWrites(etcd: EtcdObservation, restored: number | undefined, { nodes }: RestoreGoal): boolean {
+  const status = answered(etcd.status);
+  const revision = status === undefined ? etcd.data.offline?.revision : status.revision;
+  if (restored === undefined || revision === undefined || revision <= Math.max(1, restored)) return false;
+  return status === undefined || status.raftIndex > nodes.length;
 }

@@ -44,7 +44,7 @@ export function identityOf({ input }: Pick<Planning, "input">): ClusterIdentity 
   return identifyCluster(input.etcd, observedViews(input.views), input.history);
 }
 
-/** Returns every usable copy: first the declared cluster's copies by revision, then the copies from other clusters. */
+/** Returns every usable copy: the declared cluster's successor, its own copies by revision, then the copies from other clusters. */
 export function restoreSources(planning: Planning): readonly RestoreSource[] {
   const identity = identityOf(planning);
   const kept = planning.input.history.backups.map(
@@ -56,11 +56,20 @@ export function restoreSources(planning: Planning): readonly RestoreSource[] {
   const unconfirmed = kept.filter(({ backup }) => backup.isUnconfirmed === true);
   const foreign = all.filter(({ clusterId }) => isForeign(identity, clusterId));
   const own = all.filter((source) => !foreign.includes(source) && !unconfirmed.some((other) => other === source));
-  const foreignIds = [...new Set(foreign.map(({ clusterId }) => clusterId))];
+  const successors = foreign.filter((source) => maySucceed(source, own));
+  const others = foreign.filter((source) => !successors.includes(source));
+  const foreignIds = [...new Set(others.map(({ clusterId }) => clusterId))];
   return [
+    ...successors,
     ...insertByAge(newestFirst(own), unconfirmed),
-    ...foreignIds.flatMap((id) => newestFirst(foreign.filter(({ clusterId }) => clusterId === id))),
+    ...foreignIds.flatMap((id) => newestFirst(others.filter(({ clusterId }) => clusterId === id))),
   ];
+}
+
+/** Recognizes a cluster that was restored since the state was recorded. The snapshots that are left of the recorded one are then older. */
+function maySucceed(source: RestoreSource, own: readonly RestoreSource[]): boolean {
+  if (source.kind !== "serving" || source.quorum.createdAtSeconds !== undefined || own.length === 0) return false;
+  return own.every((copy) => copy.kind === "snapshot" && copy.backup.revision <= source.quorum.revision);
 }
 
 /** Checks whether a member must be stopped before its revision can be read. A running etcd locks its database. */
