@@ -45,8 +45,7 @@ export const changeReasons = {
     act: updateOrConsent,
   },
   "etcd-downgrade": {
-    meaning:
-      "etcd is not started, because its data was written by a newer minor version. No consent overrides this.",
+    meaning: "etcd is not started, because its data was written by a newer minor version. No consent overrides this.",
     cause: "etcd was upgraded after the cluster was captured, or a node has an old etcd binary.",
     act: "Run `quorate capture --update`, or install the newer etcd on the node. To downgrade, follow etcd's downgrade procedure first.",
     avoid:

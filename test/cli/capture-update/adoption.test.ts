@@ -63,7 +63,7 @@ describe("a cluster that was recovered outside the stack", function () {
     const printed = /`quorate (capture .*?)`/.exec(refused.blockers[0].nextStep)[1].split(" ");
     expectWording(expectExit(await run(...printed, "--yes"), 0));
     const { steps, accepted } = await result(0, "up", "--yes");
-    expect([steps, accepted.map(({ id }) => id)]).to.deep.equal([[], printed.slice(-1)]);
+    expect([steps, accepted.map(({ id }) => id)]).to.deep.equal([[], [printed[printed.indexOf("--accept") + 1]]]);
     expectExit(await run("config", "rm", "quorate:accept"), 0);
     expectExit(await run("up", "--yes"), 0);
   });

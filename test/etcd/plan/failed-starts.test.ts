@@ -1,7 +1,7 @@
 // A member that keeps crashing is replaced only if its data is the cause.
 
-import { Consents } from "../../../src/core/consent";
 import { expect } from "chai";
+import { Consents } from "../../../src/core/consent";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { expectWording } from "../../wording";
 import {

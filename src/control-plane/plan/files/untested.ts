@@ -1,10 +1,10 @@
 // Keeps an edit of a kubelet or runtime file on one node until the owner has tested it. The checks of `up` cannot show that ordinary pods
 // work: static pods use the host network, and already have their images.
 
-import { nameRisk, type NamedRisk } from "../../../core/consent/risk";
 import { acceptRisks, advice } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
+import { type NamedRisk, nameRisk } from "../../../core/consent/risk";
 import { type Finding, note } from "../../../core/finding";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
@@ -93,7 +93,11 @@ export function planTrials(
     const triedOn = first === undefined ? (tried.find(Boolean) ?? "") : nameOf(first.at);
     // guard: spread-untested-edit
     if (next !== undefined) {
-      const blocker = refusal(next, waiting.map((edit) => nameRisk(riskOf(edit, nodes))), triedOn);
+      const blocker = refusal(
+        next,
+        waiting.map((edit) => nameRisk(riskOf(edit, nodes))),
+        triedOn,
+      );
       for (const { at } of waiting) {
         const lastSeen = lastApplied?.[nameOf(at)]?.[path]?.live ?? "missing";
         held.push({ node: nameOf(at), path, blocker, mayBeDamaged: lastSeen !== liveDigest(at.node, path) });

@@ -8,8 +8,7 @@ import type { EtcdHistory, EtcdQuorum, ObservedView } from "../../assessment";
 import type { EtcdDeclaration } from "../../declaration";
 import { type KubeSystem, lacksUid, uidPattern } from "../../kube-system";
 import { parseHexId } from "../../member-id";
-import { answered, type EtcdObservation } from "../../observation";
-import { isEmptyStore } from "../adopt";
+import type { EtcdObservation } from "../../observation";
 import {
   acceptedRevision,
   ageOfDirectories,
