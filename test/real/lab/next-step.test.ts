@@ -39,7 +39,9 @@ describe("the next step on an adopted kubeadm node", function () {
     expect([steps, await readFiles()]).to.deep.equal([[], files]);
     const command = /`(quorate [^`]+)`/.exec(next.nextStep)?.[1] ?? expect.fail(next.nextStep);
     for (const output of outputs) {
-      expect(/^Do this first.*\n.*?`([^`]+)`/m.exec(output)?.[1], output).to.equal(command);
+      // The heading is left out if there is only one next step.
+      const steps = output.match(/^Do this first.*\n.*/gm) ?? output.match(/^ *next: .*/gm);
+      expect([...new Set(steps.map((step) => /`([^`]+)`/.exec(step)?.[1]))], output).to.deep.equal([command]);
       expect(output).not.to.match(/restore-pki|kubeadm certs renew/);
     }
     return command;

@@ -56,7 +56,8 @@ export function restoreSources(planning: Planning): readonly RestoreSource[] {
   const unconfirmed = kept.filter(({ backup }) => backup.isUnconfirmed === true);
   const foreign = all.filter(({ clusterId }) => isForeign(identity, clusterId));
   const own = all.filter((source) => !foreign.includes(source) && !unconfirmed.some((other) => other === source));
-  const successors = foreign.filter((source) => maySucceed(source, own));
+  const isReplaced = !facts.views.some(({ etcd }) => isSameId(answered(etcd.status)?.clusterId, identity.id));
+  const successors = foreign.filter((source) => isReplaced && maySucceed(source, own));
   const others = foreign.filter((source) => !successors.includes(source));
   const foreignIds = [...new Set(others.map(({ clusterId }) => clusterId))];
   return [
