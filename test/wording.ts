@@ -11,6 +11,9 @@ import type { Advice } from "../src/core/advice";
 const repository = path.resolve(__dirname, "..");
 const heading = "=== ";
 
+// Commands print their own name as the user has typed it. Without this, `npx mocha` and `npm test` would get different output.
+delete process.env.npm_command;
+
 let current: { readonly test: Runnable; readonly texts: string[] } | undefined;
 
 /**

@@ -5,8 +5,7 @@ import { expectWording } from "../wording";
 
 /** Asserts that each value appears in a line of the output, and compares those lines with the golden file. Repeated lines count once. */
 export function expectLines(output: string, ...values: readonly (string | RegExp)[]): void {
-  // The printed command name depends on whether the tests were started through npx.
-  const lines = output.split("\n").map((line) => line.replaceAll("npx --no-install quorate", "quorate").trim());
+  const lines = output.split("\n").map((line) => line.trim());
   const selected = values.flatMap((value) => {
     const found = lines.filter((line) => (typeof value === "string" ? line.includes(value) : value.test(line)));
     expect(found, `lines with ${value} in:\n${output}`).to.not.be.empty;
