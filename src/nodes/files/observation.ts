@@ -17,6 +17,10 @@ const observedFileSchema = z.object({
     .string()
     .optional()
     .describe("A program's CRC and size, as `cksum` prints them. Absent if it is damaged."),
+  package: z
+    .object({ name: z.string(), matches: z.boolean().describe("The program has the digest that the package lists.") })
+    .optional()
+    .describe("The answer of dpkg or rpm. They are asked only about a program with another CRC at the same size."),
   text: z.string().optional().describe("Only for configuration and shared files. It may contain credentials."),
   damage: z.string().optional().describe("Why a program evidently cannot be executed."),
   holdsKey: z.literal(true).optional().describe("Set if the text stayed on the node because it contains a key."),

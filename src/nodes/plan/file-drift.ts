@@ -66,10 +66,10 @@ function isMissed(file: FileDeclaration): boolean {
   return file.kind === "packaged" || (file.kind === "configuration" && !mustBeAbsent(file));
 }
 
-/** Checks for a program with other bytes that no upgrade explains. Another size, or another version of a reader, shows an upgrade. */
+/** Checks for a program with other bytes that no upgrade explains. Its package, another size, or a reader's version shows an upgrade. */
 export function isAlteredProgram(node: ObservedNode, path: string, file: FileDeclaration): boolean {
-  const live = observedFile(node, path)?.checksum;
-  if (file.kind !== "packaged" || file.checksum === undefined || live === undefined) return false;
+  const { checksum: live, package: owner } = observedFile(node, path) ?? {};
+  if (file.kind !== "packaged" || file.checksum === undefined || live === undefined || owner?.matches) return false;
   const isUpgraded = Object.entries(file.versions ?? {}).some(([reader, captured]) => {
     const version = observedUnit(node, reader)?.version;
     return version !== undefined && version !== captured;
@@ -79,12 +79,13 @@ export function isAlteredProgram(node: ObservedNode, path: string, file: FileDec
 
 function diffContent(
   node: ObservedNode,
-  { path, text, detail, damage }: ObservedFile,
+  { path, text, detail, damage, package: owner }: ObservedFile,
   file: FileDeclaration,
 ): FileDifference {
+  const verdict = owner === undefined ? "no package lists" : `the package ${owner.name} does not list`;
   // guard: altered-program
   if (isAlteredProgram(node, path, file))
-    return { kind: "invalid", reason: "it has the same size, but another checksum" };
+    return { kind: "invalid", reason: `it has the same size, but another checksum, which ${verdict}` };
   // guard: damaged-program
   if (file.kind === "packaged" && damage !== undefined)
     return { kind: "invalid", reason: `it cannot be executed: ${damage}` };

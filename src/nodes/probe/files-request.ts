@@ -87,6 +87,7 @@ export function filesVariables(request: FilesRequest, archiveDirectory: string) 
     .map(({ path }) => ({
       path,
       hasReader: request.readers.some(({ programs }) => programs.includes(path)),
+      checksum: declaredChecksum(request, path) ?? "",
       isSummed: request.isSearch || declaredChecksum(request, path) !== undefined,
     }));
   return {

@@ -68,6 +68,12 @@ function indexOutput(text: string, records: readonly ProbeRecord[]) {
       ]),
     ),
     checksums: new Map([...text.matchAll(/^(\d+ \d+) (\/.*)$/gm)].map(([, sum, path]) => [path, sum])),
+    packages: new Map(
+      valuesOf(records, "package").map(([path, name, verdict]) => [
+        decodeText(path),
+        { name: decodeText(name), matches: decodeText(verdict) === "matches" },
+      ]),
+    ),
     machine: valuesOf(records, "machine").map(([name]) => decodeText(name))[0],
     ran: new Set(valuesOf(records, "ran").map(([path]) => decodeText(path))),
     unchecked: pairs("unchecked"),
@@ -120,10 +126,12 @@ function describeFile(
     const isSummed = expected !== undefined || (request.isSearch && start.form === "binary");
     const checksum = isSummed ? output.checksums.get(path) : undefined;
     if (isSummed && checksum === undefined) return unknown("its checksum could not be read");
-    const doubt = expected !== undefined && checksum === expected ? undefined : output.unchecked.get(path);
+    const owner = output.packages.get(path);
+    const isIntact = (expected !== undefined && checksum === expected) || owner?.matches === true;
+    const doubt = isIntact ? undefined : output.unchecked.get(path);
     // guard: unchecked-program
     if (doubt !== undefined) return unknown(doubt);
-    return { state: "present", ...attributes, ...knownFields({ checksum }) };
+    return { state: "present", ...attributes, ...knownFields({ checksum, package: owner }) };
   }
   if (bytes > hashedBytesMax) return unknown(`it is too large to read: ${bytes} bytes`);
   const sha256 = output.hashes.get(path);

@@ -247,6 +247,15 @@ describe("a program with a declared checksum", () => {
     }
   });
 
+  it("is an update if its package confirms it, so that a damaged configuration is repaired", () => {
+    const updated = (matches: boolean) => ({ entry, binary: { ...binary, package: { name: "etcd", matches } } });
+    expect(isSettled(cluster(updated(true)))).to.equal(true);
+    const { steps, blockers } = cluster({ ...updated(true), text: "" });
+    expect(blockers).to.deep.equal([]);
+    expect(steps.map(({ kind }) => kind)).to.include("writeFile");
+    expect(cluster({ ...updated(false), text: "" }).steps).to.deep.equal([]);
+  });
+
   it("is not captured if it is damaged", () => {
     expect(captured({ entry, binary: { ...binary, damage: "its loader is missing" } })).to.equal("7 100");
   });
