@@ -30,14 +30,23 @@ export function isSameProgram(left: VersionedImage, right: VersionedImage): bool
   return left.repository.split("/").at(-1) === right.repository.split("/").at(-1);
 }
 
-/** Checks whether a reference is among an image's names in Docker. Undefined if the image has no name of that kind (tag or digest). */
+/** Checks whether a reference is among an image's names. Undefined if the image has no name of that kind (tag or digest). */
 export function isAmongImageNames(reference: string, names: readonly string[]): boolean | undefined {
-  const comparable = names.filter((name) => name.includes("@") === reference.includes("@"));
-  if (comparable.length === 0 || reference.startsWith("sha256:")) return undefined;
+  const comparable = names.filter((name) => !isImageId(name) && name.includes("@") === reference.includes("@"));
+  if (comparable.length === 0 || isImageId(reference)) return undefined;
   return comparable.map(shortName).includes(shortName(reference));
 }
 
-// A digest overrides the tag, and Docker omits its default registry. Source: distribution/reference normalize.go.
+/** Checks whether two references are spellings of one name, such as `haproxy` and `docker.io/library/haproxy:latest`. */
+export function isSameImageName(left: string, right: string): boolean {
+  return shortName(left) === shortName(right);
+}
+
+function isImageId(reference: string): boolean {
+  return /^(sha256:|[0-9a-f]{64}$)/.test(reference);
+}
+
+// A digest overrides the tag, and the default registry and tag may be omitted. Source: distribution/reference normalize.go.
 function shortName(reference: string): string {
   return reference.split("@")[1] ?? reference.replace(/^((index\.)?docker\.io\/)?(library\/)?|:latest$/g, "");
 }

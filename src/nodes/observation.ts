@@ -112,8 +112,9 @@ const containerSchema = z.object({
   finishedAtSeconds: seconds.optional().describe("When the container last exited. Absent while it is running."),
   command: z.array(z.string()).optional().describe("Arguments of the process as the runtime started it."),
   image: z.string().optional(),
-  imageNames: z.array(z.string()).optional().describe("Docker only: the image's tags and digests. Empty if unknown."),
-  hostPaths: z.array(z.string()).optional().describe("Host directories and files mounted into it, sorted."),
+  requestedImage: z.string().optional().describe("The image as the manifest of the container's pod spelled it."),
+  imageNames: z.array(z.string()).optional().describe("All tags and digests of the image. Empty if unknown."),
+  hostPaths: z.array(z.string()).optional().describe("The host paths that the kubelet asked to mount, sorted."),
 });
 
 const containersSchema = z.object({

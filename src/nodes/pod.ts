@@ -1,5 +1,6 @@
 // Helpers that read common fields from any Pod, valid or not.
 
+import { posix } from "node:path";
 import { type JsonObject, objectsAt, stringsAt, textAt } from "../core/json";
 
 /** Returns the Pod's name, or an empty string if it has none. */
@@ -20,21 +21,39 @@ export function commandLineOf(container: JsonObject): readonly string[] {
   return (stringsAt(container, "command") ?? []).concat(stringsAt(container, "args") ?? []);
 }
 
+/** Removes repeated and trailing slashes, and dots. */
+export function cleanPath(path: string): string {
+  return posix.normalize(path).replace(/(?<=.)\/$/, "");
+}
+
+/** A volume mount of a container. */
+export interface Mount {
+  readonly mountPath: string;
+  /** Includes the `subPath`. Undefined for another kind of volume, or if a variable is part of the path. */
+  readonly hostPath: string | undefined;
+}
+
+export function mountsIn(pod: JsonObject, container: JsonObject): readonly Mount[] {
+  const volumes = objectsAt(pod, "spec", "volumes");
+  return objectsAt(container, "volumeMounts").flatMap((mount) => {
+    const mountPath = textAt(mount, "mountPath");
+    if (mountPath === undefined) return [];
+    const volume = volumes.find(({ name }) => name === mount.name);
+    const root = mount.subPathExpr ? undefined : textAt(volume, "hostPath", "path");
+    const hostPath = root && cleanPath(`${root}/${textAt(mount, "subPath") ?? ""}`);
+    return [{ mountPath: cleanPath(`/${mountPath}`), hostPath }];
+  });
+}
+
 /** Maps a path inside the Pod to its path on the host. Returns undefined if no hostPath volume provides it. */
 export function hostPathOf(pod: JsonObject, path: string): string | undefined {
-  const volumes = new Map(
-    objectsAt(pod, "spec", "volumes").map((volume) => [textAt(volume, "name"), textAt(volume, "hostPath", "path")]),
-  );
   const [mount] = containersIn(pod)
-    .flatMap((container) => objectsAt(container, "volumeMounts"))
-    .flatMap((volumeMount) => {
-      const at = textAt(volumeMount, "mountPath")?.replace(/\/+$/, "");
-      const isAbove = at !== undefined && (path === at || path.startsWith(`${at}/`));
-      return isAbove ? [{ at, from: volumes.get(textAt(volumeMount, "name")) }] : [];
-    })
+    .flatMap((container) => mountsIn(pod, container))
+    .map(({ mountPath, hostPath }) => ({ at: mountPath.replace(/\/$/, ""), from: hostPath }))
+    .filter(({ at }) => path === at || path.startsWith(`${at}/`))
     // A nested mount hides the outer mount's files, so the longest path wins.
     .sort((a, b) => b.at.length - a.at.length);
-  return mount?.from === undefined ? undefined : mount.from.replace(/\/+$/, "") + path.slice(mount.at.length) || "/";
+  return mount?.from === undefined ? undefined : mount.from.replace(/\/$/, "") + path.slice(mount.at.length) || "/";
 }
 
 /** Returns the value of `--flag=value` from the first container that has the flag, or undefined if none does. */

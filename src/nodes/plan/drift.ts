@@ -211,11 +211,12 @@ function noteUnknownBootState(node: ObservedNode, declared: NodeDeclaration): re
 }
 
 function noteUncheckedContainers(node: ObservedNode, declared: NodeDeclaration): readonly Finding[] {
-  const nextStep = "compare the manifest with `docker ps --no-trunc` on the node; if they differ, restart the kubelet";
+  const nextStep =
+    "compare the manifest with `crictl inspect` or `docker inspect` on the node; if they differ, restart the kubelet";
   return declaredPods(declared)
     .flatMap(([pod]) => uncheckedContainers(node, manifestOf(node, pod)))
     .map((name) => {
-      const cause = `container ${name} is older than its manifest and was not checked: could not read its command or image name from Docker`;
+      const cause = `container ${name} is older than its manifest and was not checked: could not read its command or image name from the runtime`;
       return note("container-not-checked", node.node, cause, { nextStep });
     });
 }

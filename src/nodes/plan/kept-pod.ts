@@ -3,7 +3,7 @@
 // Source: kubernetes pkg/kubelet/kubelet.go (deletePod), pkg/kubelet/pod_workers.go (allowStaticPodStart).
 
 import type { JsonObject } from "../../core/json";
-import { hasExited, outdatedBecause } from "../container-diff";
+import { hasDeclaredImage, hasExited, outdatedBecause } from "../container-diff";
 import { containersOf, type ManifestFile, type ObservedNode, valueIn } from "../observation";
 import { containersIn, podName } from "../pod";
 import { isKubeletLooping, kubeletOf } from "./crash-loop";
@@ -26,12 +26,13 @@ export function isOldPodKept(node: ObservedNode, pod: JsonObject, file: Manifest
   const { createdAtSeconds, finishedAtSeconds = createdAtSeconds } = newest;
   const writtenAt = Math.floor(file.modifiedAtSeconds);
   // The runtime may report the same image under another name.
-  const isOtherPod = outdatedBecause(pod, declared, { ...newest, image: undefined }) !== undefined;
+  const isOtherPod =
+    outdatedBecause(pod, declared, { ...newest, image: undefined, requestedImage: undefined }) !== undefined;
   if (isOtherPod && createdAtSeconds > writtenAt + replacedWithinSeconds) return createdAtSeconds >= kubeletStartedAt;
   if (kubeletStartedAt >= writtenAt || (!isOtherPod && createdAtSeconds >= writtenAt)) return false;
   const idleSeconds = nowSeconds - Math.max(writtenAt, finishedAtSeconds);
   if (wasApiServerDown(node, writtenAt)) return idleSeconds >= removedWithinSeconds;
-  const mayBePulling = newest.image !== declared.image;
+  const mayBePulling = hasDeclaredImage(declared, newest) !== true;
   return !mayBePulling && idleSeconds >= replacedWithinSeconds;
 }
 

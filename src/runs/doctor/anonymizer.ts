@@ -32,7 +32,7 @@ export function createAnonymizer(observations: readonly NodeObservation[], text:
   });
   const hosts = [
     ...content.matchAll(/(?:https?:\/\/|DNS:|CN=|@)((?:[\w-]+\.)+[a-z][\w-]*)/gi),
-    ...content.matchAll(/"image(?:Ref)?": ?"((?:[\w-]+\.)+[a-z][\w-]*)(?::\d+)?\//gi),
+    ...content.matchAll(/"(?:requestedImage|image(?:Ref)?)": ?"((?:[\w-]+\.)+[a-z][\w-]*)(?::\d+)?\//gi),
     ...(content.match(/"imageNames": ?\[(?:\s*"[^"]*",?)*/g) ?? []).flatMap((list) => [
       ...list.matchAll(/"((?:[\w-]+\.)+[a-z][\w-]*)(?::\d+)?\//gi),
     ]),

@@ -68,7 +68,7 @@ function observeContainer(
     restartCount: container.attempt,
     createdAtSeconds: seconds(container.createdByClockMs),
     command: [...container.command],
-    image: container.image,
+    image: fullImageName(container.image),
     hostPaths: [...container.hostPaths],
   };
   if (container.state === "running") {
@@ -85,6 +85,13 @@ function observeContainer(
   const { finishedByClockMs } = container;
   const finished = finishedByClockMs === undefined ? {} : { finishedAtSeconds: seconds(finishedByClockMs) };
   return { ...base, ...state, ...finished, message, exitCode, ...(isKubeletAsked ? { ready: false } : {}) };
+}
+
+// containerd reports an image with its registry and tag. Source: distribution/reference normalize.go (ParseDockerRef).
+function fullImageName(image: string): string {
+  const tagged = /:[^/]+$/.test(image) ? image : `${image}:latest`;
+  if (!image.includes("/")) return `docker.io/library/${tagged}`;
+  return /^([^/]*[.:][^/]*|localhost)\//.test(image) ? tagged : `docker.io/${tagged}`;
 }
 
 function stuckContainer(key: string, name: string, stuck: { reason: string; message: string }): ContainerObservation {

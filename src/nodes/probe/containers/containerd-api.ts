@@ -32,12 +32,17 @@ const containerSchema = z.object({
 });
 const responseSchema = z.object({ containers: z.array(containerSchema).default([]) });
 
-/** Returns each container in the format of `ctr containers info`. @throws Error if the response is incomplete or invalid. */
-export function parseContainerList(response: Buffer): readonly { readonly id: string; readonly info: JsonValue }[] {
+/** Returns the only message of a gRPC response. @throws Error if it is incomplete. */
+export function grpcMessage(response: Buffer): Buffer {
   const isComplete =
     response.length >= headerBytes && response[0] === 0 && response.readUInt32BE(1) === response.length - headerBytes;
   if (!isComplete) throw new Error("the container list is incomplete");
-  const message = readMessage(response.subarray(headerBytes), { 1: ["containers", containerType, "repeated"] });
+  return response.subarray(headerBytes);
+}
+
+/** Returns each container in the format of `ctr containers info`. @throws Error if the response is incomplete or invalid. */
+export function parseContainerList(response: Buffer): readonly { readonly id: string; readonly info: JsonValue }[] {
+  const message = readMessage(grpcMessage(response), { 1: ["containers", containerType, "repeated"] });
   const parsed = responseSchema.safeParse(message);
   if (!parsed.success) throw new Error("the output is not a container list");
   return parsed.data.containers.map(({ id, labels, image, spec, createdAt, extensions }) => ({

@@ -35,7 +35,10 @@ export function containerOf(id: string, info: JsonValue, status: StatusFile | un
     podUid: label(labels.uid) ?? "",
     attempt: integerAt(metadata, "Metadata", "Config", "metadata", "attempt") ?? 0,
     createdAtSeconds: secondsOf(textAt(info, "CreatedAt")),
-    ...specOf(valueAt(info, "Spec")),
+    command: stringsAt(info, "Spec", "process", "args"),
+    hostPaths: requestedMounts(metadata),
+    requestedImage: textAt(metadata, "Metadata", "Config", "image", "user_specified_image"),
+    imageId: textAt(metadata, "Metadata", "ImageRef"),
     image: imageOf(textAt(info, "Image"), valueAt(info, "Spec")),
     ...statusOf(status),
   };
@@ -54,7 +57,8 @@ export function parseBundle(id: string, text: string, status: StatusFile | undef
     namespace: annotation("sandbox-namespace") ?? "",
     podUid: annotation("sandbox-uid") ?? "",
     attempt: 0,
-    ...specOf(spec),
+    command: stringsAt(spec, "process", "args"),
+    imageNames: [],
     image: imageOf(undefined, spec),
     ...statusOf(status),
   };
@@ -83,12 +87,10 @@ function statusOf(file: StatusFile | undefined): Pick<RuntimeContainer, "state">
   return { ...times, state: file.isAlive ? "running" : "unknown" };
 }
 
-function specOf(spec: JsonValue | undefined): Partial<RuntimeContainer> {
-  const mounts = objectsAt(spec, "mounts").filter((mount) => mount.type === "bind");
-  return {
-    command: stringsAt(spec, "process", "args"),
-    hostPaths: hostPathsAmong(mounts.map((mount) => textAt(mount, "source") ?? "")),
-  };
+// Reads the kubelet's request, which has the manifest's paths. In the OCI spec, links such as RHEL's /etc/ssl/certs are resolved.
+function requestedMounts(metadata: JsonValue | undefined): string[] | undefined {
+  const mounts = objectsAt(metadata, "Metadata", "Config", "mounts");
+  return mounts.length === 0 ? undefined : hostPathsAmong(mounts.map((mount) => textAt(mount, "host_path") ?? ""));
 }
 
 function imageOf(image: string | undefined, spec: JsonValue | undefined): string | undefined {
@@ -104,7 +106,7 @@ function criMetadata(info: JsonValue): JsonValue | undefined {
     try {
       return readJson(Buffer.from(value, "base64").toString("utf8"));
     } catch {
-      // Other containerd versions may encode it differently. Only the attempt number is lost.
+      // Other containerd versions may encode it differently. Only the attempt number and the kubelet's request are lost.
     }
   }
   return undefined;

@@ -18,6 +18,9 @@ export function parseCrictl(list: string, details: readonly string[]): readonly 
     const name = textAt(container, "labels", labels.container) ?? textAt(container, "metadata", "name");
     const pod = textAt(container, "labels", labels.pod);
     if (name === undefined || pod === undefined) return [];
+    const requestedImage =
+      textAt(inspected.get(id), "status", "image", "userSpecifiedImage") ??
+      textAt(container, "image", "userSpecifiedImage");
     return [
       {
         id,
@@ -29,18 +32,19 @@ export function parseCrictl(list: string, details: readonly string[]): readonly 
         state: stateOf(textAt(container, "state")),
         createdAtSeconds: secondsOf(textAt(container, "createdAt")),
         image: textAt(container, "image", "image"),
-        ...detailOf(inspected.get(id), textAt(container, "image", "userSpecifiedImage")),
+        imageId: textAt(container, "imageRef"),
+        ...knownFields({ requestedImage }),
+        ...detailOf(inspected.get(id), requestedImage),
       },
     ];
   });
 }
 
-function detailOf(detail: JsonObject | undefined, listedImage: string | undefined): Partial<RuntimeContainer> {
+function detailOf(detail: JsonObject | undefined, specified: string | undefined): Partial<RuntimeContainer> {
   if (detail === undefined) return {};
   const isExited = textAt(detail, "status", "state") === "CONTAINER_EXITED";
   const exitCode = integerAt(detail, "status", "exitCode") ?? 0;
   const finishedAtSeconds = secondsOf(textAt(detail, "status", "finishedAt"));
-  const specified = textAt(detail, "status", "image", "userSpecifiedImage") ?? listedImage;
   const image = specified ?? textAt(detail, "status", "image", "image");
   // cri-dockerd has no runtime spec, and reports the image's first tag. Source: cri-dockerd core/container_status.go.
   const isDocker = specified === undefined && valueAt(detail, "info", "runtimeSpec") === undefined;

@@ -8,6 +8,7 @@ import { containerOf, parseBundle, parseContainerInfo, type StatusFile } from ".
 import { parseContainerList } from "./containerd-api";
 import { parseCrictl } from "./crictl";
 import { withDockerDetails } from "./docker";
+import { type ImageNames, namesOfImage, parseCrictlImages, parseCtrImages, parseImageList } from "./images";
 import { type KubeletContainer, parseKubeletPods } from "./kubelet-api";
 import { type ContainerLog, type KubeletError, lastLogError, parseJournal } from "./last-error";
 import type { ContainerFacts, RuntimeContainer } from "./runtime-container";
@@ -53,6 +54,8 @@ class ContainerSources {
   readonly skipped: readonly SkippedSource[];
   readonly logs: ReadonlyMap<string, ContainerLog>;
   readonly kubeletErrors: readonly KubeletError[];
+  /** Undefined if the runtime's images were not listed. */
+  private readonly images: readonly ImageNames[] | undefined;
 
   constructor(private readonly records: readonly ProbeRecord[]) {
     this.skipped = this.of("skip").map(([source = "", reason]) => ({ source, reason: skipReason(decodeText(reason)) }));
@@ -64,6 +67,18 @@ class ContainerSources {
     );
     const now = Number(this.of("time")[0]?.[0]);
     this.kubeletErrors = this.of("journal").flatMap(([text]) => parseJournal(decodeText(text), now));
+    const images = attempt([], "images", () => [
+      ...this.texts("crictl-images").flatMap(parseCrictlImages),
+      ...this.of("cri-images").flatMap(([response]) => parseImageList(decodeBytes(response))),
+      ...this.texts("ctr-images").flatMap(parseCtrImages),
+    ]);
+    this.images = images?.length === 0 ? undefined : (images ?? []);
+  }
+
+  /** Returns all names of a container's image, if they are needed to compare it with a manifest. */
+  imageNames({ requestedImage, imageId, image, imageNames }: RuntimeContainer): string[] | undefined {
+    if (this.images === undefined || requestedImage !== undefined || imageNames !== undefined) return imageNames;
+    return [...namesOfImage(this.images, imageId ?? image ?? "")];
   }
 
   crictl(): readonly RuntimeContainer[] | undefined {
@@ -135,9 +150,9 @@ function observed(
 }
 
 function fromRuntime(container: RuntimeContainer, sources: ContainerSources): ContainerObservation {
-  const { id: _id, podUid: _uid, attempt: restartCount, ...facts } = container;
+  const { id: _id, podUid: _uid, imageId: _imageId, attempt: restartCount, ...facts } = container;
   const message = facts.message ?? (hasFailed(container) ? logMessageOf(container, restartCount, sources) : undefined);
-  return complete({ ...facts, message, restartCount });
+  return complete({ ...facts, imageNames: sources.imageNames(container), message, restartCount });
 }
 
 /** Checks for a container that still runs, although the kubelet lists only its successor from a newer manifest. */
@@ -158,6 +173,11 @@ function fromKubelet(container: KubeletContainer, runtime: readonly RuntimeConta
     ...facts,
     message: facts.message ?? fallbackMessage,
     image: known?.image ?? facts.image,
+    ...(known &&
+      facts.requestedImage === undefined && {
+        requestedImage: known.requestedImage,
+        imageNames: sources.imageNames(known),
+      }),
     createdAtSeconds: known?.createdAtSeconds ?? facts.createdAtSeconds,
     command: known?.command ?? facts.command,
     hostPaths: known?.hostPaths,

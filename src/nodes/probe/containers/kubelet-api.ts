@@ -21,6 +21,8 @@ function containersOfPod(pod: JsonObject): readonly KubeletContainer[] {
     namespace: textAt(pod, "metadata", "namespace") ?? "",
     podUid: textAt(pod, "metadata", "uid") ?? "",
   };
+  // Only a static pod's UID changes with its manifest, so that its containers are always those of its spec.
+  const isUidHash = /^[0-9a-f]{32}$/.test(identity.podUid);
   return objectsAt(pod, "spec", "containers").flatMap((container) => {
     const name = textAt(container, "name");
     if (name === undefined) return [];
@@ -32,6 +34,7 @@ function containersOfPod(pod: JsonObject): readonly KubeletContainer[] {
         ready: valueAt(status, "ready") === true,
         restartCount: integerAt(status, "restartCount") ?? 0,
         image: textAt(status, "image"),
+        ...(isUidHash && knownFields({ requestedImage: textAt(container, "image") })),
         ...(textAt(status, "containerID")?.startsWith("docker://") && { imageNames: [] }),
         id: containerId(status),
         ...stateOf(status),

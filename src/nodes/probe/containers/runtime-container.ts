@@ -13,6 +13,8 @@ export type ContainerFacts = Pick<ContainerObservation, Identity> & {
 export type RuntimeContainer = Omit<ContainerFacts, "ready" | "restartCount"> & {
   readonly id: string;
   readonly podUid: string;
+  /** The ID of the image, or a digest, as the runtime recorded it for the container. */
+  readonly imageId?: string | undefined;
   /** Starts at 0 and increases with each restart. */
   readonly attempt: number;
 };
@@ -24,9 +26,8 @@ export const labels = {
   container: "io.kubernetes.container.name",
 } as const;
 
-// Mounts that the kubelet and the runtime add to every container: /etc/hosts, resolv.conf, /dev/shm, service account tokens.
-const addedMounts =
-  /^\/(var\/lib\/kubelet\/pods|var\/lib\/containerd|run\/containerd|var\/lib\/containers|run\/containers)\//;
+// The kubelet's own mounts, in the pod's directory: /etc/hosts, the termination log, other kinds of volume, and subPaths.
+const addedMounts = /\/pods\/[^/]+\/(etc-hosts$|containers\/|volumes\/|volume-subpaths\/)/;
 
 /** Returns the mount sources that are hostPath volumes, sorted. */
 export function hostPathsAmong(sources: readonly string[]): string[] {
