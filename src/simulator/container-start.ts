@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectsAt } from "../core/json";
 import { hostOfUrl } from "../core/url";
-import { containersIn, podName } from "../nodes/pod";
+import { containersIn, mountsIn, podName } from "../nodes/pod";
 import { findFileError } from "../nodes/world/file-readers";
 import { hasFilledFile, hasPath, isDirectory, withDirectory, withEmptyFile } from "./paths";
 import type { SimulatedNode } from "./world";
@@ -193,11 +193,7 @@ function hostPathFor(pod: JsonObject, container: JsonObject, path: string): stri
 }
 
 function mountsOf(pod: JsonObject, container: JsonObject) {
-  const volumes = hostPathVolumes(pod);
-  return objectsAt(container, "volumeMounts").flatMap((mount) => {
-    const volume = volumes.find((candidate) => candidate.name === mount.name);
-    return volume === undefined ? [] : [{ mountPath: String(mount.mountPath), hostPath: volume.path }];
-  });
+  return mountsIn(pod, container).flatMap(({ mountPath, hostPath }) => (hostPath ? [{ mountPath, hostPath }] : []));
 }
 
 function hostPathVolumes(pod: JsonObject) {

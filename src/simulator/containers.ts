@@ -129,11 +129,13 @@ export function stopPod(world: World, name: string, uid: string): World {
   );
 }
 
-/** Stops the containers that run a program immediately, as a signal would. */
+/** Stops the containers that run a program, or that belong to the pod of that name, immediately, as a signal would. */
 export function terminateProgram(world: World, name: string, program: string): World {
+  const isMeant = (container: SimulatedContainer) =>
+    programOf(container) === program || container.podName === `${program}-${name}`;
   const exit = { atMs: world.timeMs, exitCode: 0, reason: "Completed", message: "", isForWant: false };
   return nodeOf(world, name)
-    .containers.filter((container) => container.state === "running" && programOf(container) === program)
+    .containers.filter((container) => container.state === "running" && isMeant(container))
     .reduce((next, container) => tickContainer(next, name, { ...container, exit }), world);
 }
 

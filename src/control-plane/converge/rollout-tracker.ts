@@ -2,18 +2,24 @@
 // that failed on one node is not written to a node where the pod is still running.
 
 import type { Clock } from "../../core/clock";
-import { manifestFileName } from "../../nodes/declaration";
-import { type NodeObservation, observedNode } from "../../nodes/observation";
+import { liveManifest } from "../../nodes/files/mounts";
+import { readerStart } from "../../nodes/files/readers";
+import { type NodeObservation, type ObservedNode, observedNode } from "../../nodes/observation";
 import { isPodStable, mayPodRun, podStableAfterSeconds } from "../../nodes/plan/pod-stability";
 import { podWait } from "../../nodes/steps/wait-for-pod";
 import type { WriteManifestStep } from "../../nodes/steps/write-manifest";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { describeHeldPod } from "../plan/gate/unproven";
-import { type ChangeStep, podOfStep, type Step } from "../step";
+import { type ChangeStep, isFileLoad, podOfStep, type Step } from "../step";
 
 /** A pending pod: a pod that this run rewrote or restarted, and that has not yet run long enough to count as stable. */
-type Unproven = Pick<WriteManifestStep, "node" | "pod" | "fileName">;
+type Unproven = Pick<WriteManifestStep, "node" | "pod"> & {
+  /** Absent for a restarted pod, whose manifest may have any name. */
+  readonly fileName?: string;
+  /** When the stopped container had started. The kubelet reports it as running for a moment longer. */
+  readonly oldStart?: number | undefined;
+};
 
 export class RolloutTracker {
   private readonly written: WriteManifestStep[] = [];
@@ -21,6 +27,7 @@ export class RolloutTracker {
   private readonly unproven = new Map<Unproven, number>();
   /** Pod -> the node on which it timed out with its new manifest. */
   private readonly untaken = new Map<string, string>();
+  private latest: readonly NodeObservation[] = [];
 
   constructor(
     private readonly controlPlane: ControlPlaneDeclaration,
@@ -33,8 +40,9 @@ export class RolloutTracker {
       this.written.push(step);
       this.unproven.set(step, this.clock.nowMs());
     }
+    const before = step.kind === "restartPod" && !step.endsOldPod ? observedNode(this.latest, step.node) : undefined;
     for (const pod of restartedBy(step))
-      this.unproven.set({ node: step.node, pod, fileName: manifestFileName(pod) }, this.clock.nowMs());
+      this.unproven.set({ node: step.node, pod, oldStart: before && readerStart(before, pod) }, this.clock.nowMs());
     for (const earlier of this.unproven.keys())
       if (earlier.node === step.node) this.unproven.set(earlier, this.clock.nowMs());
   }
@@ -52,12 +60,13 @@ export class RolloutTracker {
     const timeoutSeconds = this.controlPlane.containerStartTimeoutSeconds + podStableAfterSeconds;
     const nowMs = this.clock.nowMs();
     const turn = this.next()?.node;
+    this.latest = observations;
     return [...this.unproven].flatMap(([step, sinceMs]) => {
       const { node, pod } = step;
       const observed = observedNode(observations, node);
       const isTimerStopped = isEtcdUnderRepair || node !== turn;
       if (isTimerStopped) this.unproven.set(step, nowMs);
-      if (isOut(node) || (observed !== undefined && isPodStable(observed, pod, step.fileName))) {
+      if (isOut(node) || (observed !== undefined && hasStayedUp(observed, step))) {
         this.unproven.delete(step);
         return [];
       }
@@ -90,7 +99,7 @@ export class RolloutTracker {
   /** Returns the reason to leave a running pod unchanged, if its declared manifest failed on another node. */
   holdBackReason(step: Step, plan: Plan, observations: readonly NodeObservation[]): string | undefined {
     const { node } = step;
-    const pod = podOfStep(step);
+    const pod = step.kind === "restartPod" && !isFileLoad(step) ? step.pod : podOfStep(step);
     if (pod === undefined) return undefined;
     const failedOn = this.failedNode(pod, plan);
     if (failedOn === undefined || failedOn === node || !mayPodRun(observations, node, pod)) return undefined;
@@ -107,9 +116,14 @@ export class RolloutTracker {
   }
 }
 
-/** Returns the pods that a step restarts without writing their manifest. */
+function hasStayedUp(node: ObservedNode, { pod, fileName, oldStart }: Unproven): boolean {
+  if (oldStart !== undefined && readerStart(node, pod) === oldStart) return false;
+  return isPodStable(node, pod, fileName ?? liveManifest(node, pod)?.fileName ?? "");
+}
+
+/** Returns the pods that a step restarts without writing their manifest. The record of a file's change watches its readers. */
 function restartedBy(step: ChangeStep): readonly string[] {
   if (step.kind === "renewCertificates") return step.isOfEtcd ? [] : (step.restarted?.programs ?? []);
-  if (step.kind === "restartPod") return step.endsOldPod ? [step.pod] : [];
+  if (step.kind === "restartPod") return isFileLoad(step) ? [] : [step.pod];
   return step.kind === "archiveStrayManifest" && step.duplicateOf !== undefined ? [step.duplicateOf] : [];
 }

@@ -17,7 +17,7 @@ export interface RenewCertificatesStep extends NodeStepBase {
   /** True for the etcd member's certificates. False for the certificates of the kubelet, the API server and their clients. */
   readonly isOfEtcd: boolean;
   /**
-   * What to restart: either the kubelet (`service`) and the processes of static pods (`programs`), or etcd's unit.
+   * What to restart: either the kubelet (`service`) and the containers of static pods (`programs`), or etcd's unit.
    * They are stopped before any file is replaced. An interrupted step therefore leaves a stopped service, which the next run detects.
    * It never leaves a process that keeps running with an old certificate.
    * Absent if the processes reload the certificates on each connection. etcd does that, as long as its CA stays the same.
@@ -67,19 +67,7 @@ export const renewCertificates: NodeStepKind<
     stageDirectory,
     firstPruned: archivesKept + 1,
     paths: certificates.map(({ path }) => path).join(" "),
-    oldFiles: [
-      ...new Set(
-        certificates.flatMap(({ path, keyPath, isNew, isSelfSigned, trustedIn, leadsTo }) =>
-          [
-            path,
-            (isNew ?? isSelfSigned) ? keyPath : [],
-            isNew?.kubeconfig ?? [],
-            trustedIn ?? [],
-            leadsTo?.kubeconfig ?? [],
-          ].flat(),
-        ),
-      ),
-    ],
+    oldFiles: [...new Set(certificates.flatMap(replacedPaths))],
     isRestarting: restarted !== undefined,
     service: restarted?.service ?? "",
     discarded: certificates.filter(({ isSelfSigned }) => isSelfSigned).flatMap(({ path, keyPath }) => [keyPath, path]),
@@ -105,7 +93,7 @@ export const renewCertificates: NodeStepKind<
     kubeletSettings,
     formerAddress: moved?.from ?? "",
     addressEdit: moved === undefined ? "" : replaceWordEdit(moved),
-    processes: restarted?.programs ?? [],
+    pods: restarted?.programs ?? [],
   }),
   guide: ({ certificates }) => ({
     title: "Renew certificates",
@@ -129,6 +117,19 @@ export const renewCertificates: NodeStepKind<
     return effect === "startCertificateUsers" ? startService(world, node, restarted.service) : { world };
   },
 };
+
+/** Returns the files that the renewal of a certificate writes. */
+export function replacedPaths({
+  path,
+  keyPath,
+  isNew,
+  isSelfSigned,
+  trustedIn,
+  leadsTo,
+}: RenewedCertificate): readonly string[] {
+  const key = (isNew ?? isSelfSigned) ? keyPath : undefined;
+  return [path, key, isNew?.kubeconfig, trustedIn, leadsTo?.kubeconfig].filter((file) => file !== undefined);
+}
 
 function describeLifetimes(certificates: readonly RenewedCertificate[]): string {
   const lifetimes = certificates.map(({ days }) => days);

@@ -1,13 +1,13 @@
-// Ends the process of a control-plane pod, so that the kubelet starts it again and it reads its files again.
+// Ends the containers of a static pod, so that the kubelet starts new ones, which mount and read their files again.
 
 import { onNode } from "../../core/disturbance";
 import { noOutputExpected, stopOnError } from "../../core/step-kind";
 import { nodeOf, withNode } from "../world/node-world";
 import type { NodeStepBase, NodeStepKind } from "./step-kind";
+import { containersCommand } from "./wait-for-pod";
 
 interface RestartPodStep extends NodeStepBase {
   readonly kind: "restartPod";
-  /** The name of the pod, and of its program. */
   readonly pod: string;
   /** Also ends the pod's sandbox, so that the kubelet must create the whole pod again. */
   readonly recreatesSandbox?: true;
@@ -26,7 +26,7 @@ export const restartPod: NodeStepKind<RestartPodStep, "stopPodProcess"> = {
   guide: (step) => ({
     title: `Restart ${step.pod}`,
     expected: noOutputExpected,
-    verification: { command: `crictl ps --name ${step.pod}`, shows: "a container that was just created" },
+    verification: { command: containersCommand(step.pod), shows: "a container that was just created" },
     stop: stopOnError,
   }),
   act(world, { node, pod }) {

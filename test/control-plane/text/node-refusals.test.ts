@@ -115,38 +115,76 @@ describe("a manifest step", () => {
 
 describe("restartPod", () => {
   const node = useScratchNode();
-  const restart = (setup = "") => node.run(renderStep({ kind: "restartPod", ...base, pod: "test-pod" }), { setup });
   const obeysSignals = 'kill() { rm -r "proc/$3"; }';
+  const restart = (setup = obeysSignals, more = {}) => {
+    const script = renderStep({ kind: "restartPod", ...base, pod: "lb", ...more });
+    return node.run(script.replaceAll("/var/log/pods", node.path("logs")), { setup });
+  };
 
-  function addProcess(id: number, cgroup: string): void {
-    node.write(`proc/${id}/comm`, "test-pod\n");
-    node.write(`proc/${id}/cgroup`, `0::/${cgroup}\n`);
+  /** Without a container's name, the process is a sandbox. The cgroup's path is as the systemd driver makes it. */
+  function addProcess(
+    id: number,
+    pod: string,
+    container?: string,
+    uid = Buffer.from(pod.padEnd(16)).toString("hex"),
+  ): void {
+    const scope = `cri-containerd-${String(Math.floor(id / 10)).padEnd(64, "c")}.scope`;
+    node.write(`proc/${id}/comm`, container === undefined ? "pause\n" : "program\n");
+    node.write(
+      `proc/${id}/cgroup`,
+      `0::/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod${uid}.slice/${scope}\n`,
+    );
+    const log = `9 8 8:1 /var/lib/kubelet/pods/${uid}/containers/${container}/3a1a0ec5 /dev/termination-log rw - ext4 /dev/sda1 rw\n`;
+    node.write(`proc/${id}/mountinfo`, container === undefined ? "" : log);
+    node.write(`logs/kube-system_${pod}-cp-0_${uid}/0.log`, "");
   }
-  beforeEach(() => addProcess(100, `kubepods/pod${"a".repeat(32)}`));
+  beforeEach(() => {
+    addProcess(100, "lb", "lb");
+    addProcess(900, "etcd", "etcd");
+  });
 
   it("stops nothing while the kubelet is down [guard: restart-pod-without-kubelet]", () => {
     expectRefusal(restart(`${obeysSignals}; systemctl() { return 3; }`), 65, "the kubelet is not running");
-    expect(node.list("proc")).to.deep.equal(["100"]);
+    expect(node.list("proc")).to.deep.equal(["100", "900"]);
   });
 
-  it("spares the same program on the host and in other pods [guard: stop-process-outside-static-pod]", () => {
-    addProcess(200, "system.slice/other.service");
-    addProcess(300, "kubepods/pod01234567-89ab-cdef-0123-456789abcdef");
-    expect(restart(obeysSignals)).to.include({ status: 0, stderr: "" });
-    expect(node.list("proc")).to.deep.equal(["200", "300"]);
+  it("stops every container of the pod, whatever its processes are called, and no pod with a longer name", () => {
+    addProcess(101, "lb", "lb");
+    addProcess(110, "lb", "sidecar");
+    addProcess(120, "lb");
+    addProcess(200, "lb-2", "lb");
+    expect(restart()).to.include({ status: 0, stderr: "" });
+    expect(node.list("proc")).to.deep.equal(["120", "200", "900"]);
+  });
+
+  it("spares the same program on the host and in other pods", () => {
+    addProcess(200, "lb", "lb");
+    node.write("proc/200/cgroup", "0::/system.slice/other.service\n");
+    addProcess(300, "lb", "lb", "01234567_89ab_cdef_0123_456789abcdef");
+    expect(restart()).to.include({ status: 0, stderr: "" });
+    expect(node.list("proc")).to.deep.equal(["200", "300", "900"]);
+  });
+
+  it("finds the pod by its container's name if its logs were deleted", () => {
+    expect(restart(`${obeysSignals}; rm -r logs`)).to.include({ status: 0, stderr: "" });
+    expect(node.list("proc")).to.deep.equal(["900"]);
+  });
+
+  it("is not done if the pod has no running container [guard: restart-pod-without-container]", () => {
+    addProcess(200, "lb-2", "lb");
+    expectRefusal(restart(`${obeysSignals}; rm -r proc/100`), 97, "found no running container of lb");
+    expect(node.list("proc")).to.deep.equal(["200", "900"]);
   });
 
   it("ends the pod's own sandbox on request, and no other", () => {
-    addProcess(200, `kubepods/pod${"a".repeat(32)}`);
-    addProcess(300, `kubepods/pod${"b".repeat(32)}`);
-    for (const id of [200, 300]) node.write(`proc/${id}/comm`, "pause\n");
-    const script = renderStep({ kind: "restartPod", ...base, pod: "test-pod", recreatesSandbox: true });
-    expect(node.run(script, { setup: obeysSignals })).to.include({ status: 0, stderr: "" });
-    expect(node.list("proc")).to.deep.equal(["300"]);
+    addProcess(200, "lb");
+    addProcess(300, "etcd");
+    expect(restart(obeysSignals, { recreatesSandbox: true })).to.include({ status: 0, stderr: "" });
+    expect(node.list("proc")).to.deep.equal(["300", "900"]);
   });
 
   it("fails if the process survives both signals [guard: pod-process-runs-after-stop]", () => {
-    expectRefusal(restart(), 1, "did not exit: 100");
+    expectRefusal(restart(""), 1, "did not exit: 100");
     expect(node.read("calls").match(/^kill .*/gm)).to.deep.equal(["kill -s TERM 100", "kill -s KILL 100"]);
   });
 });

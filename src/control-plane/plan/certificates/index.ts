@@ -190,8 +190,8 @@ export function planCertificates(
     ],
     steps: [
       ...copies,
-      ...renewal(controlPlane, name, ofEtcd, true, hasStaleMount).map(after(keys.writes.filter(isOfEtcd))),
-      ...renewal(controlPlane, name, renewableWithRestart(controlPlane, name, others), false).map(after(keys.writes)),
+      ...renewal(controlPlane, node, ofEtcd, true, hasStaleMount).map(after(keys.writes.filter(isOfEtcd))),
+      ...renewal(controlPlane, node, renewableWithRestart(controlPlane, name, others), false).map(after(keys.writes)),
     ],
     blockers: [
       ...keys.blockers,

@@ -5,9 +5,13 @@ import { describeFault } from "../../../certificates/fault-text";
 import type { FaultyCertificate } from "../../../certificates/plan/renewals";
 import { isSignable } from "../../../certificates/renewal";
 import { isKubelet } from "../../../nodes/declaration";
+import { isEtcdPod } from "../../../nodes/etcd/pod";
+import { isRestartable, livePods, mountsDirectly, podsMounting } from "../../../nodes/files/mounts";
+import type { ObservedNode } from "../../../nodes/observation";
 import { containerFlag, controlPlaneComponents, hostPathOf } from "../../../nodes/pod";
-import type { RenewCertificatesStep } from "../../../nodes/steps/renew-certificates";
+import { type RenewCertificatesStep, replacedPaths } from "../../../nodes/steps/renew-certificates";
 import type { ControlPlaneDeclaration } from "../../declaration";
+import { IgnoredParts } from "../scope/ignored-parts";
 import { moveOf } from "./names";
 
 /**
@@ -29,11 +33,12 @@ export function renewableWithRestart(
 
 export function renewal(
   controlPlane: ControlPlaneDeclaration,
-  node: string,
+  observed: ObservedNode,
   faulty: readonly FaultyCertificate[],
   ofEtcd: boolean,
   hasStaleMount = false,
 ): readonly RenewCertificatesStep[] {
+  const { node } = observed;
   const signable = faulty.filter(({ remedy }) => isSignable(remedy));
   const [first] = signable;
   if (first === undefined) return [];
@@ -45,9 +50,13 @@ export function renewal(
     ({ path, isNew }) => isNew?.kubeconfig ?? !remedies.some((other) => other.path === path && other.isNew?.kubeconfig),
   );
   const moved = ofEtcd ? undefined : moveOf(controlPlane, node);
+  const replaced = certificates.flatMap(replacedPaths);
+  const isMountedByEtcd = livePods(observed).some(
+    (pod) => isEtcdPod(pod) && isRestartable(observed, pod) && replaced.some((path) => mountsDirectly(pod, path)),
+  );
   const restarted = ofEtcd
-    ? restartedMember(controlPlane, node, signable, hasStaleMount)
-    : restartedComponents(controlPlane, node, signable);
+    ? restartedMember(controlPlane, node, signable, hasStaleMount || isMountedByEtcd)
+    : restartedComponents(controlPlane, observed, signable, replaced);
   const { archiveDirectory } = controlPlane;
   return [
     {
@@ -63,20 +72,30 @@ export function renewal(
   ];
 }
 
-/** Restarts the declared readers, or else every component. The kubelet's restart also ends a pod's crash back-off. */
+/**
+ * Restarts the declared readers, or else every component, and the pods that mount a replaced file. The kubelet's restart also ends a
+ * pod's crash back-off.
+ */
 function restartedComponents(
   controlPlane: ControlPlaneDeclaration,
-  name: string,
+  observed: ObservedNode,
   faulty: readonly FaultyCertificate[],
+  replaced: readonly string[],
 ): RenewCertificatesStep["restarted"] {
+  const name = observed.node;
   const { services = {}, staticPods = {}, files = {} } = controlPlane.nodes[name] ?? {};
   const service = Object.keys(services).find(isKubelet);
   if (service === undefined) return undefined;
   const programs = Object.keys(staticPods).filter((pod) => controlPlaneComponents.includes(pod));
   const mayAffectAll = faulty.some(({ path, isOfAnother }) => isOfAnother || files[path] === undefined);
-  if (mayAffectAll || moveOf(controlPlane, name) !== undefined) return { service, programs };
+  const ignored = new IgnoredParts(controlPlane);
+  const mounting = replaced
+    .flatMap((path) => podsMounting(observed, path))
+    .filter((pod) => !ignored.leavesPod(name, pod));
+  const restart = (pods: readonly string[]) => ({ service, programs: [...new Set([...pods, ...mounting])] });
+  if (mayAffectAll || moveOf(controlPlane, name) !== undefined) return restart(programs);
   const readers = faulty.flatMap(({ path }) => [...(files[path]?.pods ?? []), ...(files[path]?.services ?? [])]);
-  return readers.length === 0 ? undefined : { service, programs: programs.filter((pod) => readers.includes(pod)) };
+  return readers.length + mounting.length === 0 ? undefined : restart(programs.filter((pod) => readers.includes(pod)));
 }
 
 /** A member needs a restart only if it cannot see the new files, or if its CA changes: etcd reads the trusted CA at startup. */
