@@ -21,7 +21,9 @@ export type Component =
   | "etcd-3.7"
   | "crictl"
   | "crictl-1.37"
-  | "pause";
+  | "pause"
+  | "coredns"
+  | "workload";
 
 /** The location of a cache entry. */
 export interface Built {
@@ -50,14 +52,38 @@ async function directoryOf(component: Component): Promise<string | undefined> {
   return cacheEntry(component, [goVersion.stdout, ...inputs.map(inputText)]);
 }
 
-/** A containerd root directory holding the images of a kubeadm control plane. */
-export async function buildImages(kubernetes: Built, etcd: Built, pause: Built): Promise<Built | LabSkipped> {
+/** A containerd root directory holding the images of a kubeadm control plane, and those in the directory `archives`. */
+export async function buildImages(
+  kubernetes: Built,
+  etcd: Built,
+  pause: Built,
+  archives?: Built,
+): Promise<Built | LabSkipped> {
+  const more = archives === undefined ? [] : [archives.directory];
   const parts = [kubernetes, etcd, pause].map((part) => part.directory);
   const directory = cacheEntry("images", [
     ...["images.sh", "image-archive.sh"].map(inputText),
-    ...parts.map((part) => basename(part)),
+    ...[...parts, ...more].map((part) => basename(part)),
   ]);
-  return builtBy(directory, ["images.sh", ...parts, directory]);
+  return builtBy(directory, ["images.sh", ...parts, directory, ...more]);
+}
+
+/** Archives of the images that the lifelike lab adds. */
+export function buildLifelikeArchives(
+  kubernetes: Built,
+  kubeProxy: Built,
+  coredns: Built,
+  workload: Built,
+): Promise<Built | LabSkipped> {
+  const parts = [kubernetes, kubeProxy, coredns, workload].map((part) => part.directory);
+  const scripts = ["lifelike-images.sh", "image-archive.sh"].map(inputText);
+  const directory = cacheEntry("lifelike", [...scripts, ...parts.map((part) => basename(part))]);
+  return builtBy(directory, ["lifelike-images.sh", ...parts, directory]);
+}
+
+/** kube-proxy from conda-forge. The program is bin/kube-proxy. */
+export function installKubeProxy(version: string): Promise<Built | LabSkipped> {
+  return installPackage("kube-proxy", `kubernetes-node=${version}`);
 }
 
 /** An archive, image.tar, of the image registry.local/nginx:1 with this machine's nginx. */

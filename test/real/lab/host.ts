@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { limitCpu } from "./cgroups";
 import { shellDirectory } from "./requirements";
 import { outputOf, type ProcessResult, runProcess } from "./run-process";
@@ -74,6 +74,11 @@ export class LabHost {
       throw new Error(`${this.name}: ${command}: exit code ${result.exitCode}: ${result.stdout}${result.stderr}`);
     }
     return result.stdout.trimEnd();
+  }
+
+  /** Writes a file, and creates its directory. */
+  async writeFile(path: string, input: string, mode = "644"): Promise<void> {
+    await this.run(`mkdir -p ${dirname(path)} && cat > ${path} && chmod ${mode} ${path}`, { input });
   }
 
   /** Switches the host on and waits until sshd answers. Does nothing when it is on. */

@@ -7,6 +7,15 @@ import { stringify } from "yaml";
 import { isCgroupV2 } from "./cgroups";
 import type { LabHost } from "./host";
 import { type KubernetesRelease, releases } from "./kubeadm-releases";
+import {
+  denyingWebhook,
+  deployWorkload,
+  kubeProxyConfiguration,
+  type Lifelike,
+  lifelikeApiServer,
+  prepareLifelikeMachine,
+  prepareLifelikeNode,
+} from "./lifelike/setup";
 
 /** The machines of a cluster, and how it is set up. */
 export interface ClusterPlan {
@@ -18,10 +27,13 @@ export interface ClusterPlan {
   readonly isProductionLike: boolean;
   /** The host of an external etcd. Default: etcd is stacked. */
   readonly etcdHost?: LabHost | undefined;
+  /** Requires `isProductionLike`. The load balancer then runs in static pods, behind the virtual address. */
+  readonly lifelike?: Lifelike | undefined;
 }
 
 const kubeadmConfig = "/etc/kubernetes-kubeadm.yaml";
 const encryptionConfig = "/etc/kubernetes/enc/enc.yaml";
+const haproxyConfig = "/etc/haproxy/haproxy.cfg";
 const loadBalancerPort = 8443;
 const apiVersion = "kubeadm.k8s.io/v1beta4";
 const token = "abcdef.0123456789abcdef";
@@ -36,6 +48,11 @@ export async function formCluster(plan: ClusterPlan): Promise<void> {
   if (plan.etcdHost !== undefined) await startExternalEtcd(plan, plan.etcdHost, first);
   await kubeadm(first, initCommand, initConfiguration(plan, first));
   for (const host of others) await kubeadm(host, "join", [joinConfiguration(plan, host)]);
+  if (plan.lifelike !== undefined) {
+    const { worker } = plan.lifelike;
+    await kubeadm(worker, "join", [{ ...joinConfiguration(plan, worker), controlPlane: undefined }]);
+    await deployWorkload(first, worker, kubeadmConfig);
+  }
   if (plan.isProductionLike || others.length === 0) return;
   // Without a load balancer, each node's clients use its own API server, so that any node may be lost.
   for (const host of plan.hosts) {
@@ -49,12 +66,16 @@ export function initAgain(host: LabHost): Promise<void> {
 }
 
 async function prepareMachines(plan: ClusterPlan, first: LabHost): Promise<void> {
-  const machines = [...plan.hosts, ...plan.spares, ...(plan.etcdHost === undefined ? [] : [plan.etcdHost])];
+  const { hosts, spares, etcdHost, lifelike } = plan;
+  // In the order of joining, so that each node's pods get the range that the controller manager assigns to it.
+  const machines = [...hosts, lifelike?.worker, ...spares, etcdHost].filter((host) => host !== undefined);
+  // The spares are backends too, for the day they join.
+  const haproxy = haproxyConfiguration([...hosts, ...spares].map(({ name }) => name));
   const network = readFileSync(join(__dirname, "files/pod-network.json"), "utf8");
   const encryption = stringify(encryptionConfiguration());
   for (const [index, host] of machines.entries()) {
     const isSpare = plan.spares.includes(host);
-    await writeFile(host, "/etc/cni/net.d/10-lab.conflist", network.replace("NODE_INDEX", String(index)));
+    await host.writeFile("/etc/cni/net.d/10-lab.conflist", network.replace("NODE_INDEX", String(index)));
     if (isCgroupV2)
       await host.run(
         "sed -i '/SystemdCgroup/s/false/true/' /etc/containerd/config.toml && systemctl restart containerd",
@@ -62,19 +83,22 @@ async function prepareMachines(plan: ClusterPlan, first: LabHost): Promise<void>
     const endpointHost = plan.isProductionLike || isSpare ? host : first;
     await host.run(`echo ${endpointHost.address} api.lab >> /etc/hosts`);
     if (!plan.isProductionLike) continue;
-    // Every machine runs its own haproxy, so that any node may be lost. The spares are backends too, for the day they join.
-    await writeFile(host, "/etc/haproxy/haproxy.cfg", haproxyConfiguration(machines.map(({ name }) => name)));
-    await host.run("systemctl enable --now haproxy");
-    if (!isSpare) await writeFile(host, encryptionConfig, encryption, "600");
+    if (hosts.includes(host)) await host.writeFile(encryptionConfig, encryption, "600");
+    if (lifelike === undefined) {
+      // Every machine runs its own haproxy, so that any node may be lost.
+      await host.writeFile(haproxyConfig, haproxy);
+      await host.run("systemctl enable --now haproxy");
+      continue;
+    }
+    await prepareLifelikeMachine(host, machines);
+    if (!hosts.includes(host)) continue;
+    await host.writeFile(haproxyConfig, haproxy + denyingWebhook);
+    await prepareLifelikeNode(host, host === first, lifelike.virtualAddress);
   }
 }
 
-async function writeFile(host: LabHost, path: string, input: string, mode = "644"): Promise<void> {
-  await host.run(`mkdir -p ${dirname(path)} && cat > ${path} && chmod ${mode} ${path}`, { input });
-}
-
 async function kubeadm(host: LabHost, command: string, documents: readonly object[]): Promise<void> {
-  await writeFile(host, kubeadmConfig, documents.map((document) => stringify(document)).join("---\n"));
+  await host.writeFile(kubeadmConfig, documents.map((document) => stringify(document)).join("---\n"));
   await runKubeadm(host, command);
 }
 
@@ -83,16 +107,17 @@ async function runKubeadm(host: LabHost, command: string): Promise<void> {
 }
 
 function endpointOf(plan: ClusterPlan, host: LabHost): string {
-  if (plan.isProductionLike) return `api.lab:${loadBalancerPort}`;
+  if (plan.isProductionLike) return `${plan.lifelike?.virtualAddress ?? "api.lab"}:${loadBalancerPort}`;
   return plan.hosts.length === 1 ? `${host.address}:6443` : "api.lab:6443";
 }
 
-function nodeRegistration(host: LabHost): object {
+function nodeRegistration(plan: ClusterPlan, host: LabHost): object {
   return {
     name: host.name,
     criSocket: "unix:///run/containerd/containerd.sock",
     imagePullPolicy: "IfNotPresent",
-    taints: [],
+    // With a worker, the control-plane nodes keep kubeadm's taint.
+    ...(plan.lifelike === undefined && { taints: [] }),
   };
 }
 
@@ -142,17 +167,16 @@ async function startExternalEtcd(plan: ClusterPlan, host: LabHost, client: LabHo
     containerRuntimeEndpoint: "unix:///var/run/containerd/containerd.sock",
     staticPodPath: "/etc/kubernetes/manifests",
   };
-  await writeFile(host, `${dropIns}/kubelet.conf`, stringify(standalone));
+  await host.writeFile(`${dropIns}/kubelet.conf`, stringify(standalone));
   const unit = `[Service]\nExecStart=\nExecStart=/usr/bin/kubelet --config=${dropIns}/kubelet.conf\n`;
-  await writeFile(host, `${dropIns}/20-etcd-service-manager.conf`, unit);
+  await host.writeFile(`${dropIns}/20-etcd-service-manager.conf`, unit);
   const documents = initConfiguration({ ...plan, etcdHost: undefined }, host);
-  await writeFile(host, kubeadmConfig, documents.map((document) => stringify(document)).join("---\n"));
+  await host.writeFile(kubeadmConfig, documents.map((document) => stringify(document)).join("---\n"));
   const certificates = ["etcd-ca", "etcd-server", "etcd-peer", "etcd-healthcheck-client", "apiserver-etcd-client"];
   for (const phase of [...certificates.map((name) => `certs ${name}`), "etcd local"])
     await host.run(`kubeadm init phase ${phase} --config ${kubeadmConfig}`);
   await host.run("systemctl daemon-reload && systemctl restart kubelet");
-  for (const path of Object.values(etcdClientFiles))
-    await writeFile(client, path, await host.run(`cat ${path}`), "600");
+  for (const path of Object.values(etcdClientFiles)) await client.writeFile(path, await host.run(`cat ${path}`), "600");
 }
 
 function initConfiguration(plan: ClusterPlan, host: LabHost): readonly object[] {
@@ -163,7 +187,7 @@ function initConfiguration(plan: ClusterPlan, host: LabHost): readonly object[] 
       bootstrapTokens: [{ token }],
       certificateKey,
       localAPIEndpoint: { advertiseAddress: host.address },
-      nodeRegistration: nodeRegistration(host),
+      nodeRegistration: nodeRegistration(plan, host),
     },
     {
       apiVersion,
@@ -172,11 +196,18 @@ function initConfiguration(plan: ClusterPlan, host: LabHost): readonly object[] 
       controlPlaneEndpoint: endpointOf(plan, host),
       networking: { podSubnet: "10.244.0.0/16" },
       ...(plan.isProductionLike ? productionSettings : {}),
+      ...(plan.lifelike && {
+        apiServer: {
+          extraArgs: [...productionSettings.apiServer.extraArgs, ...lifelikeApiServer.extraArgs],
+          extraVolumes: [...productionSettings.apiServer.extraVolumes, ...lifelikeApiServer.extraVolumes],
+        },
+      }),
       ...(plan.etcdHost && {
         etcd: { external: { endpoints: [`https://${plan.etcdHost.address}:2379`], ...etcdClientFiles } },
       }),
     },
     kubeletConfiguration,
+    ...(plan.lifelike === undefined ? [] : [kubeProxyConfiguration]),
   ];
 }
 
@@ -186,7 +217,7 @@ function joinConfiguration(plan: ClusterPlan, host: LabHost): object {
     kind: "JoinConfiguration",
     discovery: { bootstrapToken: { apiServerEndpoint: endpointOf(plan, host), token, unsafeSkipCAVerification: true } },
     controlPlane: { certificateKey, localAPIEndpoint: { advertiseAddress: host.address } },
-    nodeRegistration: nodeRegistration(host),
+    nodeRegistration: nodeRegistration(plan, host),
   };
 }
 

@@ -6,6 +6,8 @@ import { missingControllers } from "./cgroups";
 import type { LabHost } from "./host";
 import { formCluster } from "./kubeadm-cluster";
 import { buildRelease, chosenRelease, type KubernetesRelease, releases } from "./kubeadm-releases";
+import { buildLifelikeImages } from "./lifelike/images";
+import { type Lifelike, lifelikePods } from "./lifelike/setup";
 import { type LabSkipped, prepareMachine, skipped } from "./requirements";
 import { outputOf } from "./run-process";
 import { loadDisks, saveDisks } from "./saved-disks";
@@ -32,6 +34,18 @@ export interface KubeadmLab extends Site {
   reset(): Promise<void>;
 }
 
+/** A control plane as in production: behind a virtual address, and with a worker that runs a workload. */
+export interface LifelikeLab extends KubeadmLab, Lifelike {}
+
+interface KubeadmOptions {
+  readonly nodes: 1 | 3;
+  readonly spares?: number;
+  /** Runs etcd on one more host, `etcd-0`. Default: etcd is stacked. */
+  readonly externalEtcd?: true;
+  /** Default: QUORATE_TEST_KUBERNETES, or else "1.37". */
+  readonly release?: KubernetesRelease;
+}
+
 /** The directory of the etcd tools, for tests only. The kubeadm packages have none, so Quorate must work without them. */
 export const labTools = "/opt/lab-tools";
 const etcdPki = "/etc/kubernetes/pki/etcd";
@@ -46,26 +60,27 @@ const staticPods = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-s
 
 /**
  * The first host's name is `cp-0`. Image `registry.local/app:1` is there for deployments. Three nodes of the current release also have
- * haproxy behind the endpoint `api.lab:8443`, encryption at rest and ECDSA keys.
+ * haproxy behind the endpoint `api.lab:8443`, encryption at rest and ECDSA keys. The README lists what `lifelike` adds.
  */
-export async function openKubeadmLab(options: {
-  readonly nodes: 1 | 3;
-  readonly spares?: number;
-  /** Runs etcd on one more host, `etcd-0`. Default: etcd is stacked. */
-  readonly externalEtcd?: true;
-  /** Default: QUORATE_TEST_KUBERNETES, or else "1.37". */
-  readonly release?: KubernetesRelease;
-}): Promise<KubeadmLab | LabSkipped> {
+export function openKubeadmLab(
+  options: KubeadmOptions & { readonly lifelike: true },
+): Promise<LifelikeLab | LabSkipped>;
+export function openKubeadmLab(options: KubeadmOptions): Promise<KubeadmLab | LabSkipped>;
+export async function openKubeadmLab(
+  options: KubeadmOptions & { readonly lifelike?: true },
+): Promise<KubeadmLab | LabSkipped> {
   const unfit = await prepareMachine();
   if (unfit !== undefined) return unfit;
   const release = options.release ?? chosenRelease();
   const built = await buildRelease(release);
   if (built.kind === "skipped") return built;
+  const images = options.lifelike ? await buildLifelikeImages(release, built) : built.images;
+  if (images.kind === "skipped") return images;
   // The kubeadm packages install crictl. The old three-node lab covers sites without it.
   const hasCrictl = options.nodes === 1 || release !== "1.33";
   const names = Array.from({ length: options.nodes + (options.spares ?? 0) }, (_, index) => `cp-${index}`);
   const site = await openSite({
-    hostNames: options.externalEtcd ? [...names, "etcd-0"] : names,
+    hostNames: [...names, ...(options.externalEtcd ? ["etcd-0"] : []), ...(options.lifelike ? ["worker-0"] : [])],
     trees: ["kubeadm", releases[release].containerdTree],
     programs: [
       ...["kubeadm", "kubelet", "kubectl"].map((name) => ({
@@ -84,7 +99,7 @@ export async function openKubeadmLab(options: {
         join(disk, "usr/bin"),
       ]);
     },
-    images: built.images.directory,
+    images: images.directory,
     slot: kubeadmSlot,
   });
   try {
@@ -95,8 +110,10 @@ export async function openKubeadmLab(options: {
       await site.close();
       return skipped(`the kubelet needs cgroup controllers that this machine cannot delegate: ${missing.join(", ")}`);
     }
-    const lab = kubeadmLab({ ...site, hosts }, spares, release, site.hosts[names.length]);
-    await startCluster(lab);
+    const [etcdHost, worker] = ["etcd-0", "worker-0"].map((name) => site.hosts.find((host) => host.name === name));
+    const lifelike = worker && { worker, virtualAddress: `${site.subnet}.200` };
+    const lab = kubeadmLab({ ...site, hosts }, spares, release, etcdHost, lifelike);
+    await startCluster(lab, site.hosts, lifelike);
     await Promise.all(lab.spares.map((host) => host.powerOff()));
     return lab;
   } catch (error) {
@@ -106,18 +123,23 @@ export async function openKubeadmLab(options: {
 }
 
 /** The first lab of a run sets up its cluster, and saves it in QUORATE_TEST_LABS. Labs of the same shape then boot that cluster. */
-async function startCluster(lab: KubeadmLab): Promise<void> {
+async function startCluster(
+  lab: KubeadmLab,
+  machines: readonly LabHost[],
+  lifelike: Lifelike | undefined,
+): Promise<void> {
   const { release, hosts, spares, etcdHost } = lab;
-  const machines = [...hosts, ...spares, ...(etcdHost === undefined ? [] : [etcdHost])];
   const labs = process.env.QUORATE_TEST_LABS;
-  const saved = labs && join(labs, [release, hosts.length, spares.length, machines.length, lab.subnet].join("-"));
+  const shape = [release, hosts.length, spares.length, machines.length, lab.subnet, ...(lifelike ? ["lifelike"] : [])];
+  const saved = labs && join(labs, shape.join("-"));
   if (saved && Date.now() - (statSync(saved, { throwIfNoEntry: false })?.mtimeMs ?? 0) < savedClusterLifetimeMs) {
     await Promise.all(machines.map((host) => host.powerOff()));
     await loadDisks(machines, saved);
     await lab.snapshot();
     return lab.reset();
   }
-  await formCluster({ release, hosts, spares, etcdHost, isProductionLike: hosts.length === 3 && release !== "1.33" });
+  const isProductionLike = lifelike !== undefined || (hosts.length === 3 && release !== "1.33");
+  await formCluster({ release, hosts, spares, etcdHost, isProductionLike, lifelike });
   await lab.waitHealthy();
   await lab.snapshot();
   if (saved) await saveDisks(machines, "snapshot", saved);
@@ -127,9 +149,14 @@ function kubeadmLab(
   site: Site,
   spares: readonly LabHost[],
   release: KubernetesRelease,
-  etcdHost?: LabHost,
+  etcdHost: LabHost | undefined,
+  lifelike: Lifelike | undefined,
 ): KubeadmLab {
-  const pods = staticPods.filter((pod) => pod !== "etcd" || etcdHost === undefined);
+  const pods = [
+    ...staticPods.filter((pod) => pod !== "etcd" || etcdHost === undefined),
+    ...(lifelike ? lifelikePods : []),
+  ];
+  const workers = lifelike === undefined ? [] : [lifelike.worker];
   const [first] = site.hosts;
   if (first === undefined) throw new Error("a lab has at least one host");
   const kubectl = (command: string, host: LabHost = first): Promise<string> =>
@@ -143,6 +170,11 @@ function kubeadmLab(
         deadlineMs: 180_000,
       });
     }
+    for (const worker of workers.filter((host) => host.isOn))
+      await waitUntil(`${worker.name}: the workload runs`, () => isServing(worker, running[0], kubectl), {
+        deadlineMs: 180_000,
+        everyMs: 1000,
+      });
   };
   const reset = async (): Promise<void> => {
     const sinceMs = Date.now();
@@ -150,7 +182,7 @@ function kubeadmLab(
     await Promise.all(spares.map((host) => host.powerOff()));
     // The restored data still says that everything is Ready, although the new processes must first take over the old leases.
     const leases = ["kube-system kube-controller-manager", "kube-system kube-scheduler"];
-    for (const lease of [...leases, ...site.hosts.map(({ name }) => `kube-node-lease ${name}`)]) {
+    for (const lease of [...leases, ...[...site.hosts, ...workers].map(({ name }) => `kube-node-lease ${name}`)]) {
       const isRenewed = async () =>
         Date.parse(await kubectl(`get lease -n ${lease} -o jsonpath={.spec.renewTime}`)) > sinceMs;
       await waitUntil(`the lease ${lease} is renewed`, isRenewed, { deadlineMs: 180_000 });
@@ -158,7 +190,25 @@ function kubeadmLab(
     await waitHealthy();
   };
   const version = `v${releases[release].version}`;
-  return { ...site, kind: "kubeadm", release, version, spares, etcdHost, kubectl, etcdctl, waitHealthy, reset };
+  return {
+    ...site,
+    ...lifelike,
+    kind: "kubeadm",
+    release,
+    version,
+    spares,
+    etcdHost,
+    kubectl,
+    etcdctl,
+    waitHealthy,
+    reset,
+  };
+}
+
+async function isServing(worker: LabHost, host: LabHost | undefined, kubectl: KubeadmLab["kubectl"]): Promise<string> {
+  await kubectl(`wait pods -A --field-selector spec.nodeName=${worker.name} --for condition=Ready --timeout 5s`, host);
+  await kubectl("rollout status -n shop deployment/web --timeout 5s", host);
+  return worker.run(`curl -sS --fail-with-body --max-time 5 http://${worker.address}:30080/visit/shop/web`);
 }
 
 async function isHealthy(

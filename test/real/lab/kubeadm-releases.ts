@@ -18,6 +18,8 @@ interface Release {
   readonly containerdTree: string;
   readonly etcd: Component;
   readonly crictl: Component;
+  /** The lifelike lab's kube-proxy, from conda-forge. It may be up to three minor versions older than the API server. */
+  readonly kubeProxyVersion: string;
 }
 
 export const releases: Readonly<Record<KubernetesRelease, Release>> = {
@@ -28,8 +30,15 @@ export const releases: Readonly<Record<KubernetesRelease, Release>> = {
     containerdTree: "containerd-2",
     etcd: "etcd-3.7",
     crictl: "crictl-1.37",
+    kubeProxyVersion: "1.34.3",
   },
-  "1.33": { version: "1.33.4", containerdTree: "containerd-1", etcd: "etcd-3.5", crictl: "crictl" },
+  "1.33": {
+    version: "1.33.4",
+    containerdTree: "containerd-1",
+    etcd: "etcd-3.5",
+    crictl: "crictl",
+    kubeProxyVersion: "1.33.4",
+  },
 };
 
 /** Returns the release that QUORATE_TEST_KUBERNETES names, or the current release. */
@@ -47,6 +56,7 @@ export interface ReleasePrograms {
   readonly containerd: Built | undefined;
   readonly etcd: Built;
   readonly crictl: Built;
+  readonly pause: Built;
   readonly images: Built;
 }
 
@@ -92,5 +102,5 @@ export async function buildRelease(name: KubernetesRelease): Promise<ReleaseProg
   if (pause.kind === "skipped") return pause;
   const images = await buildImages(kubernetes, etcd, pause);
   if (images.kind === "skipped") return images;
-  return { kind: "built", kubernetes, containerd, etcd, crictl, images };
+  return { kind: "built", kubernetes, containerd, etcd, crictl, pause, images };
 }

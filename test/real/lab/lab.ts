@@ -7,7 +7,7 @@ import type { LabSkipped } from "./requirements";
 export { Authority, type Certificate, type CertificateRequest } from "./certificates";
 export type { EtcdLab, EtcdVersion } from "./etcd-lab";
 export type { LabHost, SshOptions } from "./host";
-export { type KubeadmLab, openKubeadmLab } from "./kubeadm-lab";
+export { type KubeadmLab, type LifelikeLab, openKubeadmLab } from "./kubeadm-lab";
 export { openPksLab, type PksLab } from "./pks-lab";
 export type { LabSkipped } from "./requirements";
 export type { ProcessResult } from "./run-process";

@@ -9,6 +9,8 @@ const kinds = {
   "kubeadm-3": () => openKubeadmLab({ nodes: 3 }),
   "kubeadm-1.33": () => openKubeadmLab({ nodes: 1, release: "1.33" }),
   "kubeadm-3-1.33": () => openKubeadmLab({ nodes: 3, release: "1.33" }),
+  lifelike: () => openKubeadmLab({ nodes: 1, lifelike: true }),
+  "lifelike-3": () => openKubeadmLab({ nodes: 3, lifelike: true }),
   "pks-3.3": () => openPksLab({ etcdVersion: "3.3" }),
   "pks-3.4": () => openPksLab({ etcdVersion: "3.4" }),
   "systemd-etcd": () => openSystemdEtcdLab(),
@@ -38,7 +40,8 @@ async function main(kind: string | undefined): Promise<number> {
     return 0;
   }
   process.stdout.write(`open after ${((Date.now() - started) / 1000).toFixed(1)} s\n`);
-  for (const host of lab.hosts) process.stdout.write(`  ssh -F ${lab.sshConfig} ${host.name}   # ${host.address}\n`);
+  const hosts = "worker" in lab ? [...lab.hosts, lab.worker] : lab.hosts;
+  for (const host of hosts) process.stdout.write(`  ssh -F ${lab.sshConfig} ${host.name}   # ${host.address}\n`);
   process.stdout.write("^C closes it.\n");
   await new Promise<void>((resolve) => {
     process.once("SIGINT", resolve);

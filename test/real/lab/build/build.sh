@@ -44,7 +44,7 @@ case $component in
     build "-s -w" etcdutl go.etcd.io/etcd/etcdutl/v3
     ;;
   crictl*) build "-s -w" crictl sigs.k8s.io/cri-tools/cmd/crictl ;;
-  pause) build "-s -w" pause . ;;
+  pause | coredns | workload) build "-s -w" "$component" . ;;
   *)
     echo "build.sh: no component is called $component" >&2
     exit 64

@@ -1,8 +1,9 @@
 #!/bin/bash
-# images.sh KUBERNETES ETCD PAUSE DEST: a containerd root directory at DEST that holds the images of a kubeadm control plane, each
+# images.sh KUBERNETES ETCD PAUSE DEST [ARCHIVES]: a containerd root directory at DEST that holds the images of a kubeadm control plane, each
 # made of one program and nothing else. There is no registry: a host gets a copy of this directory.
+# ARCHIVES is a directory with archives of more images.
 set -euo pipefail
-kubernetes=$1 etcd=$2 pause=$3 dest=$4
+kubernetes=$1 etcd=$2 pause=$3 dest=$4 archives=${5:-}
 
 mkdir -p "$(dirname "$dest")"
 exec 9>"$dest.lock"
@@ -48,6 +49,9 @@ image "$(named pause)" '["/usr/local/bin/pause"]' "$pause/pause"
 # The same program under another name, or the node would report the application's image as pause.
 cp "$pause/pause" "$scratch/app"
 image registry.local/app:1 '["/usr/local/bin/app"]' "$scratch/app"
+if [ -n "$archives" ]; then
+  for archive in "$archives"/*.tar; do ask images import "$archive" >/dev/null; done
+fi
 
 stop
 daemon=

@@ -1,0 +1,3 @@
+module quorate/lab/workload
+
+go 1.24.0
