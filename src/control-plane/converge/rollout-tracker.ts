@@ -11,7 +11,7 @@ import type { WriteManifestStep } from "../../nodes/steps/write-manifest";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { describeHeldPod } from "../plan/gate/unproven";
-import { type ChangeStep, isFileLoad, podOfStep, type Step } from "../step";
+import { type ChangeStep, podOfStep, type Step } from "../step";
 
 /** A pending pod: a pod that this run rewrote or restarted, and that has not yet run long enough to count as stable. */
 type Unproven = Pick<WriteManifestStep, "node" | "pod"> & {
@@ -40,7 +40,7 @@ export class RolloutTracker {
       this.written.push(step);
       this.unproven.set(step, this.clock.nowMs());
     }
-    const before = step.kind === "restartPod" && !step.endsOldPod ? observedNode(this.latest, step.node) : undefined;
+    const before = step.kind === "restartPod" && step.isWatched ? observedNode(this.latest, step.node) : undefined;
     for (const pod of restartedBy(step))
       this.unproven.set({ node: step.node, pod, oldStart: before && readerStart(before, pod) }, this.clock.nowMs());
     for (const earlier of this.unproven.keys())
@@ -99,7 +99,7 @@ export class RolloutTracker {
   /** Returns the reason to leave a running pod unchanged, if its declared manifest failed on another node. */
   holdBackReason(step: Step, plan: Plan, observations: readonly NodeObservation[]): string | undefined {
     const { node } = step;
-    const pod = step.kind === "restartPod" && !isFileLoad(step) ? step.pod : podOfStep(step);
+    const pod = step.kind === "restartPod" && step.isWatched ? step.pod : podOfStep(step);
     if (pod === undefined) return undefined;
     const failedOn = this.failedNode(pod, plan);
     if (failedOn === undefined || failedOn === node || !mayPodRun(observations, node, pod)) return undefined;
@@ -121,9 +121,9 @@ function hasStayedUp(node: ObservedNode, { pod, fileName, oldStart }: Unproven):
   return isPodStable(node, pod, fileName ?? liveManifest(node, pod)?.fileName ?? "");
 }
 
-/** Returns the pods that a step restarts without writing their manifest. The record of a file's change watches its readers. */
+/** Returns the pods that a step restarts without writing their manifest. */
 function restartedBy(step: ChangeStep): readonly string[] {
   if (step.kind === "renewCertificates") return step.isOfEtcd ? [] : (step.restarted?.programs ?? []);
-  if (step.kind === "restartPod") return isFileLoad(step) ? [] : [step.pod];
+  if (step.kind === "restartPod") return step.endsOldPod || step.isWatched ? [step.pod] : [];
   return step.kind === "archiveStrayManifest" && step.duplicateOf !== undefined ? [step.duplicateOf] : [];
 }

@@ -13,6 +13,8 @@ interface RestartPodStep extends NodeStepBase {
   readonly recreatesSandbox?: true;
   /** The process belongs to an earlier manifest, so the current one has yet to show that it works. */
   readonly endsOldPod?: true;
+  /** The new containers must stay up before the run changes another node. */
+  readonly isWatched?: true;
 }
 
 export const restartPod: NodeStepKind<RestartPodStep, "stopPodProcess"> = {
