@@ -71,7 +71,7 @@ func holdLease(kubeconfig, name string) {
 	url := field("server") + "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/" + name + "?fieldManager=stand-in"
 	for ; ; time.Sleep(2 * time.Second) {
 		now := time.Now().UTC().Format("2006-01-02T15:04:05.000000Z")
-		lease := fmt.Sprintf(`{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","spec":{"renewTime":%q}}`, now)
+		lease := fmt.Sprintf(`{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":%q},"spec":{"renewTime":%q}}`, name, now)
 		request, err := http.NewRequest(http.MethodPatch, url, strings.NewReader(lease))
 		check(err)
 		request.Header.Set("Content-Type", "application/apply-patch+yaml")
