@@ -1,10 +1,13 @@
 // Reads the files that a stack declares for its nodes, from the directory in `quorate:files` and from `quorate:secretFiles`.
 
+import * as path from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { quorate } from "../src/core/advice";
 import { isRecoveryError } from "../src/core/errors";
 import { mapValues } from "../src/core/json";
 import { isOpaqueKey } from "../src/nodes/files/declaration";
 import { loadBalancerUnits } from "../src/nodes/files/known-readers";
+import { plainContents } from "../src/nodes/files/tree/encrypt";
 import { findTreeMistakes, findUnusedParts, readTree } from "../src/nodes/files/tree/read";
 import { contentNameFor, type FileTree, filesOf, treeNodesOf } from "../src/nodes/files/tree/tree";
 import type { ControlPlaneNodeArgs } from "../src/resources";
@@ -31,6 +34,7 @@ export function readNodeFiles(
   const mistakes = findTreeMistakes(folder, tree, nodes);
   if (mistakes.length > 0) throw configError(mistakes);
   for (const warning of findUnusedParts(folder, tree, nodes)) void pulumi.log.warn(warning);
+  warnOfPlainCredentials(plainContents(tree).map((name) => path.join(folder, name)));
   const args: Record<string, FileArgs> = {};
   for (const node of nodes) {
     const declared = filesOf(tree, node);
@@ -44,6 +48,16 @@ export function readNodeFiles(
     args[node.name] = { files } as FileArgs;
   }
   return args;
+}
+
+/** Earlier releases wrote some credentials in plain text. Such a project still works. */
+export function warnOfPlainCredentials(files: readonly string[]): void {
+  if (files.length === 0) return;
+  const names = files.map((file) => path.relative("", file)).join(", ");
+  const command = quorate("capture", "--update", "--stack", pulumi.getStack());
+  void pulumi.log.warn(
+    `a credential may be stored in plain text in ${names}; run ${command} to encrypt it, and change it if it was committed`,
+  );
 }
 
 /** Returns the load balancers that read a node's files, as services. `capture` finds those files only if they serve the API endpoint. */

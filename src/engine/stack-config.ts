@@ -121,7 +121,7 @@ export class StackConfig {
    * Sets one value, encrypted if `crypter` is given, and creates missing maps and lists along the path. Call `write` to save it.
    * @throws RecoveryError "input" if the path conflicts with an existing value.
    */
-  set(key: string, value: string, crypter: Crypter | undefined, path: readonly PathPart[] = []): void {
+  set(key: string, value: string, crypter: Pick<Crypter, "encrypt"> | undefined, path: readonly PathPart[] = []): void {
     const node =
       crypter === undefined ? (structureIn(value) ?? parseScalar(value)) : { secure: crypter.encrypt(value) };
     const name = this.nameOf(key);

@@ -7,13 +7,17 @@ import { type Document, isMap, isScalar } from "yaml";
 import type { Captured } from "../control-plane/capture/pods";
 import { advice, quorate } from "../core/advice";
 import { inputError } from "../core/errors";
-import { isJsonObject, type JsonObject, objectAt, textAt } from "../core/json";
+import { isJsonObject, type JsonObject, mapValues, objectAt, textAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import { renderUserDocument } from "../core/user-yaml";
 import { checkedAliases } from "../core/yaml-text";
+import type { Crypter } from "../engine/passphrase";
 import { readConfigDocument, setConfigValue } from "../engine/stack-config";
 import { renderDeclaredManifest } from "../nodes/declared-manifest";
+import { plainManifests, protectManifests, secretValuesKey } from "./manifest-secrets";
 import { applyEdits, type FileEdit } from "./node-files/edits";
+import { findCrypter, type PassphraseSource } from "./node-files/secrets";
+import type { ManifestFiles } from "./update/manifest-layout";
 
 /** Where a declaration is written. */
 export interface CaptureTarget {
@@ -51,6 +55,7 @@ const capturedKeys = [
   "manifests",
   "files",
   "secretFiles",
+  "secretValues",
   "nodes",
   "services",
   "processes",
@@ -71,7 +76,11 @@ export const foundationKey = "quorate:foundation";
 export function writeCaptured(
   { cwd, stack, force = false }: CaptureTarget,
   settings: Readonly<Record<string, unknown>>,
-  { tree, ...captured }: Captured & { readonly tree?: CapturedTree | undefined },
+  {
+    tree,
+    crypter,
+    ...captured
+  }: Captured & { readonly tree?: CapturedTree | undefined; readonly crypter?: Crypter | undefined },
   marks: Readonly<Record<string, string>> = {},
   director?: { readonly isResurrectionOn: boolean | undefined },
 ): CapturedFiles {
@@ -81,13 +90,9 @@ export function writeCaptured(
     });
   const stackFile = stackFileOf({ cwd, stack });
   const folder = path.join(cwd, "stacks", stack, "manifests");
-  const manifests = new Map(
-    [["", captured.common] as const, ...Object.entries(captured.own)].flatMap(([node, pods]) =>
-      Object.entries(pods).map(
-        ([name, pod]) => [path.join(folder, node, `${name}.yaml`), renderDeclaredManifest(pod)] as const,
-      ),
-    ),
-  );
+  const { files: texts, sealed } = protectManifests(new Map(), manifestFilesOf(captured), { values: {}, crypter });
+  const manifests = new Map([...texts].map(([file, text]) => [path.join(folder, file), text]));
+  const secrets = crypter && { [secretValuesKey]: mapValues(sealed, (secure) => ({ secure })) };
   const document = readConfigDocument(stackFile);
   if (!fs.existsSync(stackFile)) document.commentBefore = ` yaml-language-server: $schema=${schemaFor(cwd)}`;
   const isCaptured = Object.keys(settings).some((key) => capturedKeys.includes(key) && document.hasIn(["config", key]));
@@ -99,7 +104,7 @@ export function writeCaptured(
   const before = objectAt(document.toJS(checkedAliases), "config");
   const etcd = before["quorate:etcd"];
   for (const key of capturedKeys) if (isCaptured) document.deleteIn(["config", key]);
-  for (const [key, value] of Object.entries({ ...settings, ...tree?.settings })) {
+  for (const [key, value] of Object.entries({ ...settings, ...tree?.settings, ...secrets })) {
     // A setting outside `capturedKeys` is only a default: keep any existing value. Skip undefined, which would be written as null.
     if (value === undefined || (!capturedKeys.includes(key) && key !== foundationKey && key in before)) continue;
     // Keep etcd settings that cannot be observed, such as a restore or a snapshot directory.
@@ -109,8 +114,9 @@ export function writeCaptured(
   const resurrection = director && declareResurrection(document, before[resurrectionKey], director.isResurrectionOn);
   markNodes(document, marks);
   // The salt goes first, so that settings can be appended to the file.
-  if (tree?.salt !== undefined && !document.has("encryptionsalt") && isMap(document.contents))
-    document.contents.items.unshift(document.createPair("encryptionsalt", tree.salt));
+  const salt = tree?.salt ?? crypter?.salt;
+  if (salt !== undefined && !document.has("encryptionsalt") && isMap(document.contents))
+    document.contents.items.unshift(document.createPair("encryptionsalt", salt));
   const { edits = [], skipped = [] } = tree ?? {};
   applyEdits(edits);
   const contents = edits.filter(({ action }) => action !== "remove").map(({ file }) => file);
@@ -127,6 +133,43 @@ export function writeCaptured(
     skipped: [...captured.skipped, ...skipped],
     ...knownFields({ resurrection }),
   };
+}
+
+function manifestFilesOf({ common, own }: Captured): ManifestFiles {
+  return new Map(
+    [["", common] as const, ...Object.entries(own)].flatMap(([node, pods]) =>
+      Object.entries(pods).map(
+        ([name, pod]) => [path.join(node, `${name}.yaml`), renderDeclaredManifest(pod)] as const,
+      ),
+    ),
+  );
+}
+
+/**
+ * Returns the key for the credentials in the manifests, or undefined if they have none. `salt` is that of the captured files.
+ * @throws RecoveryError "input" if they cannot be encrypted.
+ */
+export async function crypterForManifests(
+  target: CaptureTarget,
+  captured: Captured,
+  source: PassphraseSource,
+  salt: string | undefined,
+): Promise<Crypter | undefined> {
+  const files = manifestFilesOf(captured);
+  if (plainManifests(files, {}).length === 0) return undefined;
+  const crypter = await (salt === undefined ? crypterFor(target, source) : findCrypter(source, salt));
+  // Refuse now, before `init` writes the rest of the project.
+  protectManifests(new Map(), files, { values: {}, crypter });
+  return crypter;
+}
+
+/** Returns the key of a stack that may not exist yet. */
+export async function crypterFor(target: CaptureTarget, source: PassphraseSource): Promise<Crypter | undefined> {
+  const stored = readConfigDocument(stackFileOf(target)).toJS(checkedAliases);
+  const salt = textAt(stored, "encryptionsalt");
+  // A salt would switch the secrets provider of a stack that uses Pulumi Cloud or a key service.
+  const hasOtherProvider = salt === undefined && stored !== null;
+  return hasOtherProvider ? undefined : findCrypter(source, salt);
 }
 
 /** Writes the current value of the director's resurrection switch to the stack config, so that `up` keeps it. Returns a summary. */

@@ -224,6 +224,18 @@ describe("a stack with files, on simulated nodes", function () {
     expect(read(`files/nodes/cp-1${runtime}`)).to.contain("oom_score = 0");
   });
 
+  it("warns of a password in plain text, and the printed command encrypts the file and keeps the edit", async () => {
+    fs.appendFileSync(place(`files/common${runtime}`), 'password = "hunter22"\n');
+    const text = read(`files/common${runtime}`);
+    const warned = expectExit(await site.project.preview(), 0);
+    const [, command = ""] = /plain text in \S+config.toml; run `quorate (.*)`/.exec(warned) ?? [];
+    expect(await site.project.succeed(...command.split(" "), "--yes")).to.contain("in 1 file were encrypted");
+    expect(fs.existsSync(place(`files/common${runtime}`))).to.equal(false);
+    const key = `quorate:secretFiles["common${runtime}"]`;
+    expect(await site.project.succeed("config", "get", "-s", "prod", "--path", key)).to.contain(text);
+    expect(expectExit(await update(), 0)).to.contain("not applied yet");
+  });
+
   it("encrypts a file that gains a password, and replaces an address in it", async () => {
     await change("cp-0", runtime, "containerd", "oom_score = 0", 'password = "hunter22"\nmirror = "10.0.0.12"');
     expect(expectExit(await update(), 0)).not.to.contain("hunter22");

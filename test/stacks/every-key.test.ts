@@ -80,6 +80,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       containerStartTimeoutSeconds: 77,
       certificates: { renewBeforeDays: 60 },
       files: "../test/stacks/node-files",
+      secretValues: { address: "10.0.0.2" },
       secretFiles: { "nodes/a/etc/default/kubelet": "TOKEN=hunter22" },
       allowRollback: [{ pod: "kube-scheduler", from: "v1.34.3" }],
       accept: ["last-copy-0a1b2c3d4e"],
@@ -148,7 +149,7 @@ async function declaredBy(
   topology: string,
   { declare }: Stack,
   values: Values,
-  secretKeys = [...Object.keys(secrets), "secretFiles"].map((name) => `quorate:${name}`),
+  secretKeys = [...Object.keys(secrets), "secretFiles", "secretValues"].map((name) => `quorate:${name}`),
 ): Promise<string> {
   const inputs: string[] = [];
   await pulumi.runtime.setMocks({

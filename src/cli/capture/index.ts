@@ -22,7 +22,7 @@ import {
 } from "../../project/capture/health";
 import { captureProtection, type ProtectionOptions } from "../../project/capture/protection";
 import { settingsOf } from "../../project/capture/settings";
-import { type CapturedFiles, declaredMasters, writeCaptured } from "../../project/captured-files";
+import { type CapturedFiles, crypterForManifests, declaredMasters, writeCaptured } from "../../project/captured-files";
 import { absolutePathNotes } from "../../project/portable-access";
 import { checkDiscoveredRecovery, recoveryFields, recoveryLines } from "../../runs/discovered-recovery";
 import { observeUndeclaredNodes } from "../../runs/open/observer";
@@ -155,6 +155,8 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
     isVerified ? health.healthy : seen.observations.filter(({ kind }) => kind === "observed").map(({ node }) => node),
     found as JsonObject,
   );
+  const { passphrase = { env: {} } } = options;
+  const crypter = await crypterForManifests(options, health.captured, passphrase, protection.tree?.salt);
   // A PKS stack declares no manifests, so a comment is enough.
   const marks =
     found["quorate:topology"] === "pks" && !isVerified
@@ -166,7 +168,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
     const written = writeCaptured(
       options,
       { ...found, ...settings },
-      { ...health.captured, tree: protection.tree },
+      { ...health.captured, tree: protection.tree, crypter },
       marks,
       deployment,
     );
@@ -176,6 +178,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
         options.cwd,
       ),
       ...protection.notes,
+      ...(crypter === undefined ? [] : ["manifests: their credentials are encrypted, in quorate:secretValues"]),
       ...(backup?.notes ?? []),
       ...(recovery === undefined ? [] : recoveryLines(recovery)),
       describeEtcd(options, seen),

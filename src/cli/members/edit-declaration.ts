@@ -6,6 +6,13 @@ import { findStack } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import type { FileTree } from "../../nodes/files/tree/tree";
 import { hasHandWrittenProgram } from "../../project/hand-written";
+import {
+  encryptedValuesOf,
+  openSecretValues,
+  plainManifests,
+  protectManifests,
+  setSecretValues,
+} from "../../project/manifest-secrets";
 import { ProgramSettings, type Settings } from "../../project/members/program-settings";
 import type { DeclarationEdit } from "../../project/members/stack-edit";
 import { applyEdits } from "../../project/node-files/edits";
@@ -51,9 +58,18 @@ export async function editDeclaration(
       const before = readStoredTree(stack, crypter);
       const after = request.files?.change(before) ?? before;
       const tree = isDeepStrictEqual(before, after) ? undefined : planTreeChange(stack, before, after, crypter);
+      const { manifests: copies = new Map() } = edit;
+      const values = encryptedValuesOf(stack);
+      const secrets =
+        plainManifests(copies, values).length === 0 ? { values } : await openSecretValues(stack, location);
+      const manifests = protectManifests(copies, copies, secrets);
       tree?.prepare(config);
-      applyEdits(tree?.edits ?? []);
-      edit.writeFiles?.();
+      setSecretValues(config, manifests);
+      // The stack config file is written last, so that it never refers to a missing file.
+      const created = [...manifests.files].map(
+        ([file, text]) => ({ file, action: "create", text, mode: 0o644 }) as const,
+      );
+      applyEdits([...(tree?.edits ?? []), ...created]);
       config.write();
       return {
         ...edit,

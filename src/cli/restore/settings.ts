@@ -3,9 +3,10 @@
 import * as path from "node:path";
 import { stringify } from "yaml";
 import { controlPlaneSchema } from "../../control-plane/declaration";
-import { isEqualJson, mapStrings, mapValues } from "../../core/json";
+import { mapStrings, mapValues } from "../../core/json";
 import { withoutPasswords } from "../../core/password";
 import { hasHandWrittenProgram } from "../../project/hand-written";
+import { openSecretValues } from "../../project/manifest-secrets";
 import { planFileUpdate, writeFileUpdate } from "../../project/update/file-update";
 import { openNodeFiles } from "../../project/update/node-files";
 import type { NodeDifference } from "../../runs/restore/files";
@@ -76,14 +77,16 @@ export async function adoptSettings(session: CommandSession, differences: readon
   // guard: adopt-invalid-settings
   if (issue !== undefined) throw byHand(site.mask(`${issue.path.join(".")}: ${issue.message}`));
 
-  const location = locate(context, options, stack.name);
+  const location = { ...locate(context, options, stack.name), isPrivate: options.derived !== undefined };
   const stored = files.length === 0 ? undefined : await openNodeFiles(location, stack, site.resource);
   const tree = await stored?.plan(
     controlPlane,
     mapValues(nodes, (node) => node.files),
   );
   const isGenerated = !hasHandWrittenProgram(location) && (files.length === 0 || tree !== undefined);
-  const manifests = isGenerated ? planFileUpdate(stack, controlPlane, { adopted: pods }) : undefined;
+  const manifests = isGenerated
+    ? planFileUpdate(stack, controlPlane, { adopted: pods }, [], await openSecretValues(stack, location))
+    : undefined;
   if (manifests === undefined) {
     for (const { node, pod, manifest } of pods.filter(({ changes }) => changes.length === 0))
       print("", `The pod ${pod} on ${node}:`, site.mask(stringify(withoutPasswords(manifest))));
@@ -100,11 +103,5 @@ export async function adoptSettings(session: CommandSession, differences: readon
       ? "The restore would first write these settings into the project. The plan below still has the declared ones."
       : "The backup's settings were written into the project. They stay there if the restore stops.",
     ...edits.map(({ action, file }) => `  ${action} ${file}`),
-    ...pods
-      .filter(({ manifest }) => !isEqualJson(manifest, withoutPasswords(manifest)))
-      .map(
-        ({ node, pod }) =>
-          `warning: ${pod} on ${node} appears to contain a password; check its file before you commit it`,
-      ),
   );
 }

@@ -15,7 +15,7 @@ import { type Derivation, deriveControlPlane } from "../../runs/restore/derive";
 import { DerivedProject, derivedStack } from "../../runs/restore/derived-project";
 import { openWithConsent } from "../backup/source-consents";
 import { prepareCapture } from "../capture";
-import { ask, type CommandContext, commandName, hasTerminal, requireConsent } from "../context";
+import { ask, type CommandContext, commandName, hasTerminal, locate, requireConsent } from "../context";
 import { nodeArguments, nodesToExamine } from "../doctor/nodes";
 import { markProjectless } from "../error-hint";
 import { requireEmptyDirectory } from "../init";
@@ -65,7 +65,7 @@ export async function restoreWithoutProject(
   const progress = project.progress();
   const mayAsk = progress === "finished" && options.yes !== true && hasTerminal(context);
   const folder = kept ?? (mayAsk ? await askForDirectory(context, cwd) : undefined);
-  if (folder !== undefined && progress !== "unfinished") keep(project, folder, quorate, print);
+  if (folder !== undefined && progress !== "unfinished") await keep(context, project, folder, print);
   else if (progress === "finished")
     print(
       nextStepLine(`to monitor and back up this cluster, run \`${quorate} init DIR ${nodeArguments(given, nodes)}\``),
@@ -105,6 +105,7 @@ async function writeDerived(
       stack: derivedStack,
       etcd: true,
       files: false,
+      passphrase: { env: {}, isPrivate: true },
       certificates: derivation.getsCaKey ? "always" : true,
       ifBroken: "restore",
       consents: sourceConsents(options),
@@ -158,12 +159,21 @@ async function askForDirectory(context: CommandContext, cwd: string): Promise<st
   }
 }
 
-function keep(project: DerivedProject, folder: string, quorate: string, print: Print): void {
+async function keep(context: CommandContext, project: DerivedProject, folder: string, print: Print): Promise<void> {
+  const quorate = commandName(context.env);
   if (isProject(folder)) {
     print(`${folder} is already a project, and was left unchanged`);
     return;
   }
-  project.copyTo(folder);
+  if (!(await project.copyTo(folder, locate(context, { cwd: folder })))) {
+    print(
+      `The declaration was not saved in ${folder}: a manifest contains a credential, and there is no passphrase to encrypt it`,
+      nextStepLine(
+        `set PULUMI_CONFIG_PASSPHRASE, then run \`${quorate} init ${quoteWord(folder)}\` with the same nodes`,
+      ),
+    );
+    return;
+  }
   const steps = [`cd ${quoteWord(folder)}`, `${quorate} stack init ${derivedStack}`, `${quorate} capture --update`];
   print(
     `The declaration was saved as a project in ${folder}`,

@@ -1,7 +1,5 @@
 // Collects changes to the stack config file and manifests, and checks that the result is valid.
 
-import * as fs from "node:fs";
-import * as path from "node:path";
 import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { type JsonValue, parsedJson } from "../../core/json";
@@ -15,8 +13,8 @@ export interface DeclarationEdit {
   /** The same changes as text. */
   readonly lines: readonly string[];
   readonly nextSteps: readonly string[];
-  /** Writes other files. Called before the stack config file is written, so that it never refers to a missing file. */
-  readonly writeFiles?: () => void;
+  /** The text of new manifests, by absolute path. */
+  readonly manifests?: ReadonlyMap<string, string>;
 }
 
 interface Change {
@@ -78,12 +76,6 @@ export class StackEdit {
   finish(nextSteps: readonly string[]): DeclarationEdit {
     const { changes, files } = this;
     if (changes.length > 0) this.etcd();
-    const writeFiles = (): void => {
-      for (const [file, text] of files) {
-        fs.mkdirSync(path.dirname(file), { recursive: true });
-        fs.writeFileSync(file, text);
-      }
-    };
-    return { changes, lines: changes.map(({ action, place }) => `${action} ${place}`), nextSteps, writeFiles };
+    return { changes, lines: changes.map(({ action, place }) => `${action} ${place}`), nextSteps, manifests: files };
   }
 }

@@ -9,20 +9,17 @@ import { describeDamage } from "../../control-plane/plan/changes/file-changes";
 import { captureFiles } from "../../control-plane/plan/changes/file-versions";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
-import { type JsonObject, mapValues, textAt } from "../../core/json";
+import { type JsonObject, mapValues } from "../../core/json";
 import { printable } from "../../core/printable";
-import { checkedAliases } from "../../core/yaml-text";
-import { readConfigDocument } from "../../engine/stack-config";
 import type { DeclaredFiles } from "../../nodes/files/declaration";
 import { arrangeTree } from "../../nodes/files/tree/arrange";
 import { readTree } from "../../nodes/files/tree/read";
 import { emptyTree, indexName, isIgnored, treeNodesOf } from "../../nodes/files/tree/tree";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
-import { type CapturedTree, type CaptureTarget, stackFileOf } from "../captured-files";
+import { type CapturedTree, type CaptureTarget, crypterFor } from "../captured-files";
 import { treeEdits } from "./edits";
 import {
   describeWithheld,
-  findCrypter,
   needsEncryption,
   type PassphraseSource,
   secretFilesKey,
@@ -97,12 +94,4 @@ export async function captureTree(
       ...broken.map((name) => `files: none declared for ${name}; after its repair, run \`quorate capture --update\``),
     ],
   };
-}
-
-async function crypterFor(target: CaptureTarget, source: PassphraseSource) {
-  const stored = readConfigDocument(stackFileOf(target)).toJS(checkedAliases);
-  const salt = textAt(stored, "encryptionsalt");
-  // A salt would switch the secrets provider of a stack that uses Pulumi Cloud or a key service.
-  const hasOtherProvider = salt === undefined && stored !== null;
-  return hasOtherProvider ? undefined : findCrypter(source, salt);
 }

@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { DeclarationUpdate } from "../../control-plane/capture/declaration";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { inputError } from "../../core/errors";
@@ -9,6 +10,15 @@ import { isEqualJson, type JsonObject, objectAt, textAt } from "../../core/json"
 import type { FoundStack } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import type { TemplateNode } from "../../nodes/pod-template";
+import { secretNamesIn, withSecretValues } from "../../nodes/secret-values";
+import {
+  noSecrets,
+  type ProtectedManifests,
+  plainManifests,
+  protectManifests,
+  type StoredSecrets,
+  setSecretValues,
+} from "../manifest-secrets";
 import { applyEdits, type FileEdit } from "../node-files/edits";
 import type { TreeChange } from "../node-files/stored-tree";
 import { rendersToPod } from "./manifest-edit";
@@ -26,6 +36,10 @@ export interface FileUpdate {
   readonly edits: readonly FileEdit[];
   /** Written last, to the stack config file. */
   readonly settings: readonly SettingEdit[];
+  /** The change to the manifests' secrets. */
+  readonly secrets?: Omit<ProtectedManifests, "files">;
+  /** The manifests that hold a credential in plain text before the update, and those that still do after it. */
+  readonly exposed?: { readonly before: readonly string[]; readonly after: readonly string[] };
   /** The nodes that lose their `unverified` mark. */
   readonly verified?: readonly string[];
   /** Set if the manifest directory may be shared with another cluster. The stack then gets its own copy of the directory. */
@@ -57,8 +71,17 @@ export function planFileUpdate(
   declared: ControlPlaneDeclaration,
   { adopted, etcdVersion }: Pick<DeclarationUpdate, "adopted" | "etcdVersion">,
   acceptedIds: readonly string[] = [],
+  stored: StoredSecrets = noSecrets,
 ): FileUpdate | undefined {
-  const { settings, nodes, folder, files, basis } = readDeclaration(stack);
+  const { settings, nodes: plainNodes, folder, files, basis } = readDeclaration(stack);
+  const nodes = plainNodes.map((node) => withSecretValues(node, stored.values));
+  const secret = adopted.find(
+    ({ node, pod }) => secretNamesIn(files.get(fileOfPod(files, pod, node) ?? ""), stored.values).length > 0,
+  );
+  if (secret !== undefined && stored.crypter === undefined)
+    throw inputError(`cannot edit the manifest of ${secret.pod}: its secrets are not encrypted with a passphrase`, {
+      hint: "edit the manifest by hand, and set quorate:secretValues with the Pulumi CLI",
+    });
   const isFromFile = ({ node: name, pod }: (typeof adopted)[number]) => {
     const node = nodes.find((candidate) => candidate.name === name);
     const text = files.get(fileOfPod(files, pod, name) ?? "");
@@ -79,18 +102,24 @@ export function planFileUpdate(
     value: JSON.stringify([...(declared.accept ?? []), ...acceptedIds]),
   };
   const changed = acceptedIds.length === 0 ? version : [...version, accept];
-  if (folder === undefined || adopted.length === 0) return { edits: [], settings: changed, basis };
-  const updated = updateManifests(files, nodes, adopted);
+  const { files: updated, ...secrets } = protectManifests(files, updateManifests(files, nodes, adopted), stored);
+  const exposed = {
+    before: plainManifests(files, stored.values),
+    after: plainManifests(updated, { ...stored.values, ...secrets.sealed }),
+  };
+  const common = { settings: changed, secrets, exposed, basis };
+  if (folder === undefined || (adopted.length === 0 && isDeepStrictEqual(files, updated)))
+    return { ...common, edits: [] };
   const modeOf = (file: string) => {
     const source = files.has(file) ? file : fileOfPod(files, path.parse(file).name);
     return source === undefined ? 0o600 : fs.statSync(path.join(folder, source)).mode & 0o777;
   };
   const reason = whyShared(stack.project, stack.name, folder, files);
-  if (reason === undefined) return { edits: editsOf(folder, files, updated, modeOf), settings: changed, basis };
+  if (reason === undefined) return { ...common, edits: editsOf(folder, files, updated, modeOf) };
   const own = freeFolder(stack, "manifests");
   const moved = { key: "quorate:manifests", path: [], value: path.relative(stack.project.programDirectory, own) };
   const copied = { from: folder, to: own, reason };
-  return { edits: editsOf(own, new Map(), updated, modeOf), settings: [moved, ...changed], copied, basis };
+  return { ...common, edits: editsOf(own, new Map(), updated, modeOf), settings: [moved, ...changed], copied };
 }
 
 function editsOf(
@@ -116,7 +145,7 @@ function editsOf(
 
 /** Writes each file atomically. @throws RecoveryError "input", before any write, if the files have changed since the diff. */
 export async function writeFileUpdate(stack: Stack, update: FileUpdate): Promise<void> {
-  const { edits, settings, basis, tree, verified = [] } = update;
+  const { edits, settings, basis, tree, secrets = { sealed: {}, unused: [] }, verified = [] } = update;
   await StackConfig.change(stack.project, stack.name, async (config) => {
     if (!isEqualJson(readDeclaration(stack).basis, basis))
       throw inputError("the declaration changed after the diff was computed; nothing was written", {
@@ -125,7 +154,19 @@ export async function writeFileUpdate(stack: Stack, update: FileUpdate): Promise
     for (const { key, path: inner, value } of settings) config.set(key, value, undefined, inner);
     for (const node of verified) config.remove("quorate:nodes", [node, "unverified"]);
     tree?.prepare(config);
+    setSecretValues(config, secrets);
+    if (Object.keys(secrets.sealed).length > 0) {
+      // The program fails on a placeholder without a value, so the new secrets are saved before the manifests.
+      const early = StackConfig.read(stack.project, stack.name);
+      setSecretValues(early, { ...secrets, unused: [] });
+      early.write();
+    }
     applyEdits([...edits, ...(tree?.edits ?? [])]);
-    if (settings.length + verified.length > 0 || tree?.changesSettings) config.write();
+    if (changesStackFile(update)) config.write();
   });
+}
+
+export function changesStackFile({ settings, tree, secrets, verified = [] }: FileUpdate): boolean {
+  const changed = [...settings, ...verified, ...Object.keys(secrets?.sealed ?? {}), ...(secrets?.unused ?? [])];
+  return changed.length > 0 || tree?.changesSettings === true;
 }

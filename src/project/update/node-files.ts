@@ -10,14 +10,22 @@ import { StackConfig } from "../../engine/stack-config";
 import { isOpaqueKey } from "../../nodes/files/declaration";
 import { arrangeTree } from "../../nodes/files/tree/arrange";
 import { isEntryAsCaptured, isTextAsCaptured } from "../../nodes/files/tree/checksums";
+import { plainContents, withCredentialsEncrypted } from "../../nodes/files/tree/encrypt";
 import { isIgnored, treeNodesOf } from "../../nodes/files/tree/tree";
 import { hasHandWrittenProgram } from "../hand-written";
-import { describeWithheld, findCrypter, needsEncryption, withheldStep, withoutContents } from "../node-files/secrets";
+import {
+  describeWithheld,
+  findCrypter,
+  needsEncryption,
+  type PassphraseSource,
+  withheldStep,
+  withoutContents,
+} from "../node-files/secrets";
 import { crypterOfTree, planTreeChange, readStoredTree } from "../node-files/stored-tree";
 import { settingsOf } from "./stack-files";
 
 /** Returns undefined if the resource's files do not come from the stack's directory: a program declares them, or BOSH owns them. */
-export async function openNodeFiles(location: StackLocation, stack: FoundStack, resource: string) {
+export async function openNodeFiles(location: StackLocation & PassphraseSource, stack: FoundStack, resource: string) {
   const settings = settingsOf(stack.project, stack.name);
   const hasTree = ["kubeadm", "kubespray"].includes(String(settings.topology)) && !hasHandWrittenProgram(location);
   if (!hasTree || resource !== "ControlPlane control-plane") return undefined;
@@ -40,17 +48,20 @@ export async function openNodeFiles(location: StackLocation, stack: FoundStack, 
       return !isStored && !isSameKey && file !== undefined && needsEncryption(path, file);
     });
     const salt = StackConfig.read(stack.project, stack.name).findSalt();
-    if (sensitive.length > 0 && salt !== undefined) crypter ??= await findCrypter(location, salt);
+    const exposed = plainContents(before);
+    if (sensitive.length + exposed.length > 0 && salt !== undefined) crypter ??= await findCrypter(location, salt);
     const withheld = crypter === undefined ? sensitive : [];
     const withheldOn = (name: string) => withheld.filter(({ node }) => node === name).map(({ path }) => path);
     const files = mapValues(live, (own, name) => own && withoutContents(own, withheldOn(name)));
     const adopted = listAdoptedFiles(declared, files);
-    const change =
-      adopted.length === 0 ? undefined : planTreeChange(stack, before, arrangeTree(files, nodes, before), crypter);
+    const arranged = adopted.length === 0 ? before : arrangeTree(files, nodes, before);
+    const after = crypter === undefined ? arranged : withCredentialsEncrypted(arranged);
+    const isChanged = adopted.length > 0 || (crypter !== undefined && exposed.length > 0);
+    const change = isChanged ? planTreeChange(stack, before, after, crypter) : undefined;
     const notes = withheld.map(({ node, path }) =>
       note("file-not-encrypted", node, describeWithheld(path), { variant: path, nextStep: withheldStep }),
     );
-    return { adopted, change, notes };
+    return { adopted, change, notes, exposed: { before: exposed, after: plainContents(after) } };
   };
   return { origin, plan };
 }

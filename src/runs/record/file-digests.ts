@@ -2,8 +2,7 @@
 
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { Step } from "../../control-plane/step";
-import { isEqualJson } from "../../core/json";
-import { withoutPasswords } from "../../core/password";
+import { hasPassword } from "../../core/password";
 import { mayHoldCredential } from "../../nodes/files/credentials";
 import type { FileDeclaration } from "../../nodes/files/declaration";
 import { observedFile } from "../../nodes/files/readers";
@@ -39,7 +38,7 @@ export function hasSecretDigest(step: Step, facts: DigestFacts): boolean {
   const { files = {}, staticPods = {} } = facts.nodes[node] ?? {};
   const pods = Object.keys(record.manifests ?? {}).map((pod) => staticPods[pod] ?? {});
   return (
-    pods.some((pod) => !isEqualJson(pod, withoutPasswords(pod))) ||
+    pods.some(hasPassword) ||
     Object.entries(files).some(([path, { kind }]) => kind !== "key" && isDeclaredSecret({ node, path }, facts))
   );
 }

@@ -2,8 +2,8 @@
 
 import type { Drift, Plan } from "../../control-plane/control-plane-plan";
 import type { Step } from "../../control-plane/step";
-import { isEqualJson, isJsonList, isJsonObject, type JsonObject, type JsonValue, ownValue } from "../../core/json";
-import { isPasswordField, withoutPasswords } from "../../core/password";
+import { isJsonList, isJsonObject, type JsonObject, type JsonValue, ownValue, textAt } from "../../core/json";
+import { hasPassword, isCredential, withoutPasswords } from "../../core/password";
 import { childPath, type PropertyChange } from "../../core/property-diff";
 import { maskChange, mayHoldCredential } from "../../nodes/files/credentials";
 import { podName } from "../../nodes/pod";
@@ -35,9 +35,9 @@ export function planSecrets(
       const path = change.path === "" || change.path.startsWith("[") ? change.path : `.${change.path}`;
       // If a list contains a secret, hide any element that exists only on the node: it may be an older value of that secret.
       const place = change.desired === undefined ? path.replace(/\[\d+\]$/, "") : path;
-      if (isSecret(`${root}${place}`) || isPasswordAt(declared, change.path) || isPasswordArgument(change))
+      if (isSecret(`${root}${place}`) || isCredentialChange(declared, change, drift.changes))
         return { path: change.path, observed: masked, desired: masked };
-      const shown = (value: JsonValue | undefined) => (value === undefined ? undefined : withoutPasswords(value));
+      const shown = (value: JsonValue | undefined) => value && withoutPasswords(value, keysOf(change.path));
       return { ...change, observed: shown(change.observed), desired: shown(change.desired) };
     });
     return { ...drift, changes };
@@ -55,27 +55,41 @@ export function planSecrets(
       const pod = writtenPod(step);
       if (pod === undefined) return false;
       const manifest = "manifest" in step ? step.manifest : undefined;
-      const hasPassword = manifest !== undefined && !isEqualJson(manifest, withoutPasswords(manifest));
-      return hasPassword || isSecret(podPath(step.node, pod));
+      return hasPassword(manifest ?? null) || isSecret(podPath(step.node, pod));
     },
   };
 }
 
-/** Checks whether the changed value is a password that follows its flag as a separate argument, as in `--db-password VALUE`. */
-function isPasswordArgument({ flag, observed, desired }: PropertyChange): boolean {
-  if (flag === undefined || String(desired ?? observed).startsWith(flag)) return false;
-  return isPasswordField([flag], "1");
-}
-
-/** Checks whether a changed property is a password, based on its name. If `pod` is undefined, every `env` value counts as a password. */
-function isPasswordAt(pod: JsonObject | undefined, path: string): boolean {
-  const keys = path.match(/[^.[\]"]+/g) ?? [];
-  if (pod === undefined) return keys.at(-3) === "env" && keys.at(-1) === "value";
+/**
+ * Checks a value whose name is elsewhere: in the argument before it, as in `--db-password VALUE`, or in the sibling `name`. If `pod` is
+ * undefined, every value with a sibling name counts as a credential.
+ */
+function isCredentialChange(
+  pod: JsonObject | undefined,
+  { path, flag, observed, desired }: PropertyChange,
+  all: readonly PropertyChange[],
+): boolean {
+  const keys = keysOf(path);
   const parent = keys.slice(0, -1).reduce<JsonValue | undefined>((value, key) => {
     if (isJsonList(value)) return value[Number(key)];
     return isJsonObject(value) ? ownValue(value, key) : undefined;
   }, pod);
-  return isPasswordField(parent, keys.at(-1) ?? "");
+  const isVariable = /\.(env|httpHeaders)\[\d+\]\.value$/.test(path);
+  if (isVariable && pod === undefined) return true;
+  const before = isJsonList(parent) ? parent[Number(keys.at(-1)) - 1] : undefined;
+  const liveName = all.find((other) => other.path === path.replace(/value$/, "name"))?.observed;
+  const names = isVariable
+    ? [textAt(parent, "name"), liveName]
+    : [flag ?? before].filter((name) => /^-[\w.-]+$/.test(String(name)));
+  const values = [observed, desired].filter((value) => typeof value === "string");
+  return names.some(
+    (name) =>
+      typeof name === "string" && values.some((value) => !value.startsWith(name) && isCredential({ name, value })),
+  );
+}
+
+function keysOf(path: string): readonly string[] {
+  return [...path.matchAll(/"((?:[^"\\]|\\.)*)"|[^.[\]"]+/g)].map(([key, quoted]) => quoted ?? key);
 }
 
 /** Masks nothing. Used when the operator asks to see secrets. */

@@ -6,12 +6,15 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { inputError } from "../../core/errors";
+import { mapValues } from "../../core/json";
 import { quoteWord } from "../../core/quote";
 import { localStateDirectory } from "../../core/state-directory";
 import { renderUserDocument } from "../../core/user-yaml";
 import { findStack } from "../../engine/stack";
-import { readConfigDocument } from "../../engine/stack-config";
+import { readConfigDocument, setConfigValue } from "../../engine/stack-config";
 import { stackFileOf } from "../../project/captured-files";
+import { openSecretValues, secretValuesKey } from "../../project/manifest-secrets";
+import { findCrypter, type PassphraseSource } from "../../project/node-files/secrets";
 import { writeProject } from "../../project/write-project";
 import { pendingFileOf } from "../../stack/pending-restore";
 import { listRuns } from "../../stack/run-history";
@@ -41,7 +44,7 @@ export class DerivedProject {
     return new DerivedProject(folder);
   }
 
-  /** The stack has no secrets, so it needs no passphrase. The user's own settings for other projects must not apply. */
+  /** Only the directory's mode protects the stack's secrets, so that any later run can resume. The user's own settings for other projects must not apply. */
   get environment(): Readonly<Record<string, string>> {
     return { PULUMI_CONFIG_PASSPHRASE: "", PULUMI_BACKEND_URL: `file://${this.folder}`, PULUMI_STACK: derivedStack };
   }
@@ -77,15 +80,31 @@ export class DerivedProject {
     fs.utimesSync(this.folder, new Date(nowMs), new Date(nowMs));
   }
 
-  /** Writes an ordinary project with the same declaration, and without this project's state and empty passphrase. */
-  copyTo(folder: string): void {
+  /**
+   * Writes an ordinary project with the same declaration, and without this project's state and empty passphrase.
+   * Returns false, and writes nothing, if the manifests have credentials and `source` has no passphrase for them.
+   */
+  async copyTo(folder: string, source: PassphraseSource): Promise<boolean> {
+    const document = readConfigDocument(stackFileOf({ cwd: this.folder, stack: derivedStack }));
+    document.delete("encryptionsalt");
+    if (document.hasIn(["config", secretValuesKey])) {
+      const crypter = await findCrypter(source, undefined);
+      if (crypter === undefined) return false;
+      const own = { cwd: this.folder, stack: derivedStack, env: this.environment };
+      const { values } = await openSecretValues(findStack(own), own);
+      setConfigValue(
+        document,
+        secretValuesKey,
+        mapValues(values, (value) => ({ secure: crypter.encrypt(value) })),
+      );
+      document.set("encryptionsalt", crypter.salt);
+    }
     writeProject(folder);
     const manifests = path.join("stacks", derivedStack);
     if (fs.existsSync(path.join(this.folder, manifests)))
       fs.cpSync(path.join(this.folder, manifests), path.join(folder, manifests), { recursive: true });
-    const document = readConfigDocument(stackFileOf({ cwd: this.folder, stack: derivedStack }));
-    document.delete("encryptionsalt");
     fs.writeFileSync(stackFileOf({ cwd: folder, stack: derivedStack }), renderUserDocument(document));
+    return true;
   }
 
   remove(): void {

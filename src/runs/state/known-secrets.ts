@@ -2,9 +2,18 @@
 // mark nested fields and Pulumi YAML programs mark nothing.
 
 import { containsPrivateKey } from "../../backup/private-key";
-import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues, parsedJson } from "../../core/json";
+import {
+  isJsonList,
+  isJsonObject,
+  type JsonObject,
+  type JsonValue,
+  mapValues,
+  parsedJson,
+  valueAt,
+} from "../../core/json";
+import { isCredential, mapPodSettings } from "../../core/password";
 import { mayHoldCredential } from "../../nodes/files/credentials";
-import { secretSignature, signatureKey } from "../../wire/signatures";
+import { secretSignature, signatureKey, unknownSentinels } from "../../wire/signatures";
 
 /** The names of the secret inputs, at any depth. The schemas mark them as `secret`. */
 export const secretInputs: ReadonlySet<string> = new Set([
@@ -20,7 +29,7 @@ export const secretInputs: ReadonlySet<string> = new Set([
 /** Marks every property named in `secretInputs` as a secret. `properties` are as received from the engine. */
 export function markKnownSecrets(properties: JsonObject): JsonObject {
   return mapValues(properties, (value, name) => {
-    const marked = markWithin(markFileContent(name, value));
+    const marked = markWithin(markPod(markFileContent(name, value)));
     const isMarked = isJsonObject(value) && value[signatureKey] === secretSignature;
     return secretInputs.has(name) && !isMarked ? { [signatureKey]: secretSignature, value: marked } : marked;
   });
@@ -35,6 +44,16 @@ function markFileContent(path: string, file: JsonValue): JsonValue {
   return { ...file, content: { [signatureKey]: secretSignature, value: file.content } };
 }
 
+/** Marks the credentials in a Pod. Returns any other property as it is. */
+function markPod(pod: JsonValue): JsonValue {
+  if (!isJsonList(valueAt(pod, "spec", "containers"))) return pod;
+  return mapPodSettings(pod, (setting) =>
+    isCredential(setting) && !unknownSentinels.has(setting.value)
+      ? { [signatureKey]: secretSignature, value: `${setting.prefix}${setting.value}` }
+      : undefined,
+  );
+}
+
 function markWithin(value: JsonValue): JsonValue {
   if (isJsonList(value)) return value.map(markWithin);
   return isJsonObject(value) ? markKnownSecrets(value) : value;
@@ -42,7 +61,7 @@ function markWithin(value: JsonValue): JsonValue {
 
 /** Checks whether a config value is a secret input or contains one. Pulumi passes a structured value as JSON text. */
 export function hasCredential(name: string, text: string): boolean {
-  if (name === "etcdPassword" || name === "secretFiles") return true;
+  if (["etcdPassword", "secretFiles", "secretValues"].includes(name)) return true;
   return (
     secretInputs.has(name) || containsPrivateKey(text) || containsSecretInput(parsedJson(text) as JsonValue | undefined)
   );

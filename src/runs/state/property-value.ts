@@ -4,9 +4,8 @@
 import { defaultArchiveDirectory, defaultManifestDirectory } from "../../control-plane/declaration";
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectAt, textAt } from "../../core/json";
 import { replaceEscaped } from "../../core/markdown";
-import { markPasswords } from "../../core/password";
+import { credentialsIn, markPasswords } from "../../core/password";
 import { childPath } from "../../core/property-diff";
-import { credentialsIn } from "../../nodes/files/credentials";
 import { secretSignature, signatureKey, unknownSentinels } from "../../wire/signatures";
 
 /** Plain values, plus the paths of the values that are secret or not yet known. */
@@ -36,6 +35,9 @@ function isUnder(path: string, other: string): boolean {
   return path === other || path.startsWith(`${other}.`) || path.startsWith(`${other}[`);
 }
 
+/** A declared file, and a pod's arguments and variables. A log may quote only the credential in them. */
+const quotedInParts = /(\]\.(content|value)|\.(command|args)\[\d+\])$/;
+
 /** Removes the signatures and records which paths are secret or unknown. */
 export function unwrapProperties(properties: JsonObject): PlainProperties {
   const secretPaths: string[] = [];
@@ -52,7 +54,7 @@ export function unwrapProperties(properties: JsonObject): PlainProperties {
       secretPaths.push(path);
       const inner = unwrap(value.value ?? null, path, true);
       secretTexts.push(...textsOf(inner));
-      if (path.endsWith("].content") && typeof inner === "string") secretTexts.push(...credentialsIn(inner));
+      if (quotedInParts.test(path) && typeof inner === "string") secretTexts.push(...credentialsIn(inner));
       return inner;
     }
     return mapInside(value, path, (inner, innerPath) => unwrap(inner, innerPath, isSecret));

@@ -75,10 +75,12 @@ describe("quorate capture --update, on simulated nodes", function () {
     await site.inject(ownerEdit("cp-0", "--db-password=hunter2"));
     const output = expectExit(await update("--preview-only", "--json"), 0);
     expect(output).to.not.include("hunter2");
-    expectLines(output, /"cause": .*password/);
     const { details } = JSON.parse(output);
     expect(details.isWritten).to.equal(false);
-    expect(details.files).to.deep.equal([{ action: "create", file: "stacks/demo/manifests/cp-0/kube-apiserver.yaml" }]);
+    expect(details.files).to.deep.equal([
+      { action: "create", file: "stacks/demo/manifests/cp-0/kube-apiserver.yaml" },
+      { action: "update", file: "stacks/Pulumi.prod.yaml" },
+    ]);
     expect(expectExit(await update(), 1)).to.include("--yes");
     expectLines(expectExit(await update("--yes", "--node", "cp-0=localhost"), 1), /^error: /);
     expect(allFiles()).to.deep.equal(original);

@@ -1,6 +1,7 @@
 import { expect } from "chai";
 import { lastError } from "../../../src/core/last-error";
-import { credentialsIn, mayHoldCredential } from "../../../src/nodes/files/credentials";
+import { credentialsIn } from "../../../src/core/password";
+import { mayHoldCredential } from "../../../src/nodes/files/credentials";
 import { diffFile } from "../../../src/nodes/files/formats";
 
 describe("credentials in configuration files", () => {
@@ -13,6 +14,10 @@ describe("credentials in configuration files", () => {
       'identitytoken = "x"',
       'authorization = ["Custom abc"]',
       'Environment="HTTPS_PROXY=http://kim:x@proxy:3128"',
+      'Environment="HTTPS_PROXY=kim:x@proxy"',
+      "server: https://audit.example.com/in/x7Kp2mQ9rT4v",
+      "server: https://audit.example.com/in?code=a",
+      "  auth_pass /#x",
       "AWS_ACCESS_KEY_ID=AKIAEXAMPLE",
       "LICENSE_KEY=abc",
       "ETCDCTL_USER=root:x",
@@ -42,6 +47,8 @@ describe("credentials in configuration files", () => {
       "tls_key_file = ''\ntcp_tls_key = \"\"\nkey_model = 'node'\n[registry.auths]",
       `sandbox = "pause@sha256:${"ab12".repeat(16)}"`,
       "- TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
+      'users: ["oidc:kim@example.com", "system:kube-proxy"]',
+      "Documentation=https://kubernetes.io/docs/reference/config-api/kubelet-config.v1beta1/",
       "proxy_pass kube_apiserver;",
     ];
     expect(texts.filter((text) => mayHoldCredential("/etc/a.conf", text))).to.deep.equal([]);

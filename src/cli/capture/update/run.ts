@@ -14,12 +14,18 @@ import { countText } from "../../../core/count";
 import { inputError } from "../../../core/errors";
 import { type Finding, fault, note } from "../../../core/finding";
 import { nextStepLine } from "../../../core/finding-text";
-import { isEqualJson, mapStrings } from "../../../core/json";
+import { mapStrings } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
 import { withoutPasswords } from "../../../core/password";
 import { type FoundStack, findStack } from "../../../engine/stack";
 import { hasHandWrittenProgram } from "../../../project/hand-written";
-import { type FileUpdate, planFileUpdate, writeFileUpdate } from "../../../project/update/file-update";
+import { noSecrets, openSecretValues } from "../../../project/manifest-secrets";
+import {
+  changesStackFile,
+  type FileUpdate,
+  planFileUpdate,
+  writeFileUpdate,
+} from "../../../project/update/file-update";
 import { openNodeFiles } from "../../../project/update/node-files";
 import { runResult } from "../../../reports/run-result";
 import { renderAccepted } from "../../../reports/text/result-text";
@@ -65,7 +71,7 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
     throw inputError(`${unused.cause}; nothing was written`, {
       hint: advice`run ${quorate("preview")} for the current ID`,
     });
-  const changed = resources.filter(({ count }) => count > 0);
+  const changed = resources.filter(({ count, encrypted }) => count + encrypted > 0);
   // The stack config file and manifests declare only one control plane. Other resources come from the program, which the user must edit.
   const writable = changed.find(({ files }) => files !== undefined);
   const byHand = changed.filter((resource) => resource !== writable);
@@ -102,7 +108,7 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
     await writeFileUpdate(stack, files);
   }
   const kept = resources.flatMap((resource) => resource.kept);
-  const verdict = verdictOf(writable?.count ?? 0, isWritten, kept.length + byHand.length > 0);
+  const verdict = verdictOf(writable ?? { count: 0, encrypted: 0 }, isWritten, kept.length + byHand.length > 0);
   let exitCode: number = kept.length > 0 ? exitCodes.findings : exitCodes.asWanted;
   if (resources.some(({ hasUnreachable }) => hasUnreachable)) exitCode = exitCodes.unreachable;
   if (byHand.length > 0) exitCode = exitCodes.blocked;
@@ -162,9 +168,13 @@ async function compare(
     update.adopted.length +
     countFileChanges(liveFiles) +
     (update.etcdVersion === undefined ? 0 : 1);
-  const isWritable = count > 0 && resource.startsWith("ControlPlane ") && inProgram.length === 0;
-  const manifests = isWritable ? planFileUpdate(stack, controlPlane, update, newIds) : undefined;
-  const files = manifests && { ...manifests, tree: tree?.change, verified };
+  const isOwn = resource === "ControlPlane control-plane" && !hasHandWrittenProgram(locate(context, options));
+  const isWritable = (count > 0 || isOwn) && resource.startsWith("ControlPlane ") && inProgram.length === 0;
+  const secretValues = isWritable ? await openSecretValues(stack, locate(context, options)) : noSecrets;
+  const manifests = isWritable ? planFileUpdate(stack, controlPlane, update, newIds, secretValues) : undefined;
+  const exposed = (when: "before" | "after") => [manifests, tree].flatMap((part) => part?.exposed?.[when] ?? []);
+  const encrypted = manifests === undefined ? 0 : Math.max(0, exposed("before").length - exposed("after").length);
+  const files = manifests && count + encrypted > 0 ? { ...manifests, tree: tree?.change, verified } : undefined;
   const adoptedFiles = liveFiles.map((file) => {
     const drifts = [{ ...file, kind: "file-differs", readers: [] } as const];
     const [masked] = secrets.mask({ drifts, steps: [], blockers: [], problems: [], notes: [] }).drifts;
@@ -186,13 +196,19 @@ async function compare(
         note("node-unverified", node, "this node stays marked as unverified until the whole cluster is healthy"),
       );
   }
-  for (const { node, pod, manifest } of files === undefined ? [] : update.adopted) {
-    if (isEqualJson(manifest, withoutPasswords(manifest))) continue;
-    const cause = `the ${pod} manifest appears to contain a password, which is stored in the file in plain text`;
+  for (const file of exposed("after"))
     notes.push(
-      note("manifest-has-password", node, cause, { about: pod, nextStep: "check the file before you commit it" }),
+      note(
+        "manifest-has-password",
+        stack.name,
+        `${file} may hold a credential, and there is no passphrase to encrypt it`,
+        {
+          variant: file,
+          nextStep:
+            "give the stack a passphrase that is not empty, or encrypt the value by hand: see docs/how-to/credentials.md",
+        },
+      ),
     );
-  }
   if (files?.copied !== undefined) {
     const { from, to, reason } = files.copied;
     const relative = (folder: string) => path.relative(stack.project.root, folder);
@@ -217,6 +233,7 @@ async function compare(
     ...knownFields({ etcdVersion: update.etcdVersion }),
     resource,
     count,
+    encrypted,
     newIds,
     adoption,
     files,
@@ -236,24 +253,27 @@ function editByHand(resource: string, ids: readonly string[]): Finding {
   );
 }
 
-export function listEdits(
-  { project, name }: FoundStack,
-  { edits, settings, tree, verified = [] }: FileUpdate,
-  relative: (file: string) => string,
-) {
+export function listEdits({ project, name }: FoundStack, update: FileUpdate, relative: (file: string) => string) {
   const stackFile = { action: "update", file: path.join(project.stackConfigDirectory, `Pulumi.${name}.yaml`) };
-  return [
-    ...edits,
-    ...(tree?.edits ?? []),
-    ...(settings.length + verified.length > 0 || tree?.changesSettings ? [stackFile] : []),
-  ].map(({ action, file }) => ({
-    action,
-    file: relative(file),
-  }));
+  return [...update.edits, ...(update.tree?.edits ?? []), ...(changesStackFile(update) ? [stackFile] : [])].map(
+    ({ action, file }) => ({
+      action,
+      file: relative(file),
+    }),
+  );
 }
 
-function verdictOf(count: number, isWritten: boolean, hasRest: boolean): string {
-  if (count === 0) return hasRest ? "Nothing was written." : "The declaration is up to date.";
-  const what = `${countText(count, "live change")} ${isWritten ? (count === 1 ? "was" : "were") : "would be"} adopted`;
-  return sentence(hasRest ? `${what}; some differences remain` : what);
+function verdictOf(
+  { count, encrypted }: { count: number; encrypted: number },
+  isWritten: boolean,
+  hasRest: boolean,
+): string {
+  if (count + encrypted === 0) return hasRest ? "Nothing was written." : "The declaration is up to date.";
+  const verb = (number: number) => (isWritten ? (number === 1 ? "was" : "were") : "would be");
+  const parts = [
+    count > 0 && `${countText(count, "live change")} ${verb(count)} adopted`,
+    encrypted > 0 && `the credentials in ${countText(encrypted, "file")} ${verb(2)} encrypted`,
+    hasRest && "some differences remain",
+  ];
+  return sentence(parts.filter(Boolean).join("; "));
 }

@@ -1,7 +1,7 @@
 // Handles a pod that gets a new manifest together with a new file. Each may need the other, so they are taken back together.
 
 import { isEqualJson, sortKeys } from "../../../core/json";
-import { withoutPasswords } from "../../../core/password";
+import { hasPassword } from "../../../core/password";
 import { leaderElectedPods } from "../../../nodes/api/checks";
 import { manifestFileName, type NodeDeclaration } from "../../../nodes/declaration";
 import { isEtcdPod } from "../../../nodes/etcd/pod";
@@ -22,7 +22,7 @@ export function changingManifests(at: FileNode, readers: readonly string[]): Non
     pods.map((pod) => {
       const old = revertibleManifest(at, pod);
       const fits = old && Buffer.byteLength(JSON.stringify(old)) * pods.length <= storedLengthMax;
-      const isKept = fits && isEqualJson(old, withoutPasswords(old));
+      const isKept = fits && !hasPassword(old);
       return [pod, { digest: digestOf(at.declared, pod), ...(isKept && { old }) }];
     }),
   );
