@@ -111,12 +111,9 @@ function givenPlaces(context: Environment, options: SourceOptions, text: string)
     return { backups: path, backupPolicy: { store: { kind: "directory", path }, recipients: [] } };
   }
   const [, bucket, prefix] = /^s3:\/\/([^/]*)\/?(.*)$/.exec(text) ?? [];
-  const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, AWS_CA_BUNDLE } = context.env;
-  const server = {
-    endpoint: AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL || undefined,
-    caFile: AWS_CA_BUNDLE ? pathOf(context, options, AWS_CA_BUNDLE) : undefined,
-  };
-  const store = { kind: "s3", bucket, ...knownFields({ prefix: prefix || undefined, ...server }) };
+  const { AWS_CA_BUNDLE } = context.env;
+  const caFile = AWS_CA_BUNDLE ? pathOf(context, options, AWS_CA_BUNDLE) : undefined;
+  const store = { kind: "s3", bucket, ...knownFields({ prefix: prefix || undefined, caFile }) };
   const { data: backupPolicy, error } = backupPolicySchema.safeParse({ store, recipients: [] });
   if (backupPolicy !== undefined) return { backupPolicy };
   // The text is not quoted, because a URL can contain a password.

@@ -92,6 +92,41 @@ describe("the credentials of the S3 store", () => {
     expect(await signer({ ...env, AWS_REGION: "eu-west-1" }, { region: "site" })).to.equal("environment site");
   });
 
+  describe("without an endpoint in the declaration", () => {
+    const closed = "http://127.0.0.1:1";
+    const keys = "aws_access_key_id = site\naws_secret_access_key = s";
+    // A name that is no AWS region stops the request if the configured server is overlooked.
+    const fields = { endpoint: undefined, region: "Site" };
+
+    it("takes the server from the environment, then from the profile's services, then from the profile", async () => {
+      const profile = (url: string, more = "") => homeWith(`[profile site]\n${keys}\nendpoint_url = ${url}\n${more}`);
+      const services = (url: string) => `services = own\n[services own]\ns3 =\n  endpoint_url = ${url}\n`;
+      const sources = [
+        () => profile(endpoint),
+        () => ({ ...profile(endpoint), ...key }),
+        () => profile(closed, services(endpoint)),
+        () => ({ ...profile(closed, services(closed)), AWS_ENDPOINT_URL: endpoint }),
+        () => ({ ...profile(closed), AWS_ENDPOINT_URL: closed, AWS_ENDPOINT_URL_S3: endpoint }),
+      ];
+      for (const source of sources) await signer({ ...source(), AWS_PROFILE: "site" }, fields);
+      expect(seen.map((line) => line.split(" ")[0])).to.deep.equal(["site", "environment", "site", "site", "site"]);
+      expect(await signer({ ...key, AWS_ENDPOINT_URL_S3: closed })).to.equal("environment us-east-1");
+    });
+
+    it("asks the profile's server for temporary credentials too", async () => {
+      process.env.AWS_ENDPOINT_URL_STS = closed;
+      const env = { ...homeWith(`[default]\nendpoint_url = ${endpoint}\n`), ...webIdentity("web") };
+      expect(await signer(env, fields)).to.equal("web Site token");
+    });
+
+    it("ignores the configured server on request, and refuses a missing section or an invalid URL", async () => {
+      const ignoring = { AWS_ENDPOINT_URL: endpoint, AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: "true" };
+      for (const env of [ignoring, homeWith("[default]\nservices = own\n"), { AWS_ENDPOINT_URL: "no url" }])
+        await expectRejection(signer({ ...key, ...env }, fields), "input");
+      expect(seen).to.deep.equal([]);
+    });
+  });
+
   it("derives AWS's endpoint from the region", () => {
     const hosts = ["mx-central-1", "cn-northwest-1"].map((region) => awsEndpoint(region).host);
     expect(hosts).to.deep.equal(["s3.mx-central-1.amazonaws.com", "s3.cn-northwest-1.amazonaws.com.cn"]);

@@ -7,9 +7,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "minio";
 import type { S3Declaration } from "../../../control-plane/backup-policy";
 import { inputError } from "../../../core/errors";
+import { knownFields } from "../../../core/known-fields";
 import { readUserText } from "../../../core/user-file";
 import { findAccount, type S3Account } from "./credentials";
 import { isTemporary, S3Refusal } from "./failure";
+import { configuredEndpoint, readProfile } from "./profile";
 
 export interface S3Timing {
   /** Ends all requests and retries. */
@@ -66,9 +68,9 @@ function transportOf(
 }
 
 function parseEndpoint(endpoint: string, { addressing }: S3Declaration): URL {
-  const url = new URL(endpoint);
+  const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
   // The URL is not shown, because it may contain a password.
-  if (!/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`)
+  if (url === undefined || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`)
     throw inputError("the S3 endpoint must be an http or https URL without a user, path or query", {
       hint: "set `endpoint` to a URL such as https://s3.example.com:9000, and put the bucket and path in `bucket` and `prefix`",
     });
@@ -90,20 +92,37 @@ export function awsEndpoint(region: string): URL {
   return new URL(`https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`);
 }
 
+function serverOf(declaration: S3Declaration) {
+  const { endpoint, addressing = endpoint === undefined ? "virtual-host" : "path" } = declaration;
+  const url = endpoint === undefined ? undefined : parseEndpoint(endpoint, declaration);
+  const protocol = url?.protocol === "http:" ? http : https;
+  const ca = declaration.caFile === undefined ? {} : { ca: readUserText(declaration.caFile) };
+  return { url, addressing, protocol, agent: new protocol.Agent({ keepAlive: true, ...ca }) };
+}
+
+/** Completes a declaration without an endpoint as the AWS CLI would. */
+async function withConfiguredServer(declaration: S3Declaration, env: NodeJS.ProcessEnv): Promise<S3Declaration> {
+  const profile = await readProfile(declaration, env);
+  const endpoint = configuredEndpoint("s3", profile, env);
+  if (endpoint === undefined) return declaration;
+  const { ca_bundle, "s3.addressing_style": style } = profile.settings;
+  const { addressing = style === "virtual" ? "virtual-host" : "path", caFile = env.AWS_CA_BUNDLE || ca_bundle } =
+    declaration;
+  return { ...declaration, endpoint, addressing, ...knownFields({ caFile }) };
+}
+
 export function openBucket(declaration: S3Declaration, env: NodeJS.ProcessEnv, given: Partial<S3Timing>): Bucket {
   const timing = { ...usualTiming, ...given };
-  const { endpoint, addressing = endpoint === undefined ? "virtual-host" : "path" } = declaration;
-  const declaredUrl = endpoint === undefined ? undefined : parseEndpoint(endpoint, declaration);
-  const useSSL = declaredUrl?.protocol !== "http:";
-  const protocol = useSSL ? https : http;
-  const ca = declaration.caFile === undefined ? {} : { ca: readUserText(declaration.caFile) };
-  const agent = new protocol.Agent({ keepAlive: true, ...ca });
-  const isOwnSts = useSSL && declaredUrl?.href === `${env.AWS_ENDPOINT_URL_STS?.replace(/\/$/, "")}/`;
+  const declared = serverOf(declaration);
+  let server = declared.url === undefined ? undefined : declared;
   let account: S3Account | undefined;
 
   async function client(): Promise<Client> {
-    account ??= await findAccount(declaration, env, isOwnSts ? agent : undefined);
-    const url = declaredUrl ?? awsEndpoint(account.region);
+    server ??= serverOf(await withConfiguredServer(declaration, env));
+    const { addressing, protocol, agent } = server;
+    const useSSL = protocol === https;
+    account ??= await findAccount(declaration, env, useSSL && server.url ? { url: server.url, agent } : undefined);
+    const url = server.url ?? awsEndpoint(account.region);
     const { accessKeyId, secretAccessKey, sessionToken } = await account.credentials();
     return new Client({
       accessKey: accessKeyId,

@@ -2,12 +2,11 @@
 // be another account. A metadata service is contacted only if the declaration, a profile or the environment names it.
 
 import type { Agent } from "node:http";
-import { devNull } from "node:os";
-import { join } from "node:path";
 import type { S3Declaration } from "../../../control-plane/backup-policy";
 import { inputError } from "../../../core/errors";
 import { knownFields } from "../../../core/known-fields";
 import { credentialsError } from "./failure";
+import { configuredEndpoint, profileFiles, readProfile } from "./profile";
 
 export interface Credentials {
   readonly accessKeyId: string;
@@ -43,16 +42,6 @@ function accessKeyOf(declaration: S3Declaration, env: NodeJS.ProcessEnv): Creden
   return { accessKeyId, secretAccessKey, sessionToken };
 }
 
-function profileFiles(env: NodeJS.ProcessEnv) {
-  const inHome = (name: string): string => (env.HOME ? join(env.HOME, ".aws", name) : devNull);
-  return {
-    filepath: env.AWS_SHARED_CREDENTIALS_FILE || inHome("credentials"),
-    configFilepath: env.AWS_CONFIG_FILE || inHome("config"),
-    // Another program may renew the credentials in these files while the stream runs.
-    ignoreCache: true,
-  };
-}
-
 function instanceRole(sdk: Sdk, env: NodeJS.ProcessEnv): Source {
   // The SDK reads the service's address from the environment of the process.
   const isDisabled = [env, process.env].some((own) => own.AWS_EC2_METADATA_DISABLED?.toLowerCase() === "true");
@@ -82,34 +71,37 @@ function containerRole(sdk: Sdk, env: NodeJS.ProcessEnv): Source | undefined {
   return ["the container's role", credentials];
 }
 
-/** `stsAgent` is for a server that issues credentials itself, as MinIO and Ceph do, so that `caFile` applies. */
+/** `server` may issue credentials itself, as MinIO and Ceph do. Its agent is then used, so that `caFile` applies. */
 export async function findAccount(
   declaration: S3Declaration,
   env: NodeJS.ProcessEnv,
-  stsAgent: Agent | undefined,
+  server: { readonly url: URL; readonly agent: Agent } | undefined,
 ): Promise<S3Account> {
   const givenRegion = declaration.region ?? (env.AWS_REGION || env.AWS_DEFAULT_REGION || undefined);
   const accessKey = accessKeyOf(declaration, env);
   if (accessKey !== undefined) return { region: givenRegion ?? usualRegion, credentials: async () => accessKey };
 
   const sdk = require("./aws-providers") as Sdk;
-  const files = profileFiles(env);
-  const named = declaration.profile ?? (env.AWS_PROFILE || undefined);
-  const profile = named ?? "default";
-  const settings = (await sdk.parseKnownFiles(files))[profile];
-  const region = givenRegion ?? settings?.region ?? usualRegion;
-  const requestHandler = { ...stsTimeouts, ...knownFields({ httpsAgent: stsAgent }) };
-  const options = { logger, clientConfig: { region, maxAttempts: 2, requestHandler } };
-  const fromProfile = (): Source => [`the AWS profile ${profile}`, sdk.fromIni({ ...options, ...files, profile })];
+  const profile = await readProfile(declaration, env);
+  const { settings } = profile;
+  const region = givenRegion ?? settings.region ?? usualRegion;
+  const endpoint = configuredEndpoint("sts", profile, env);
+  const isOwnSts = server !== undefined && server.url.href === `${endpoint?.replace(/\/$/, "")}/`;
+  const requestHandler = { ...stsTimeouts, ...(isOwnSts && { httpsAgent: server.agent }) };
+  const options = { logger, clientConfig: { region, maxAttempts: 2, requestHandler, ...knownFields({ endpoint }) } };
+  const fromProfile = (): Source => [
+    `the AWS profile ${profile.name}`,
+    sdk.fromIni({ ...options, ...profileFiles(env), profile: profile.name }),
+  ];
 
   const choose = (): Source | undefined => {
     if (declaration.instanceRole === true) return instanceRole(sdk, env);
-    if (named !== undefined) return fromProfile();
+    if (profile.isNamed) return fromProfile();
     const { AWS_WEB_IDENTITY_TOKEN_FILE: webIdentityTokenFile, AWS_ROLE_ARN: roleArn = "" } = env;
     if (webIdentityTokenFile)
       return ["the web identity", sdk.fromTokenFile({ ...options, webIdentityTokenFile, roleArn })];
     // A default profile often has only a region.
-    const hasCredentials = Object.keys(settings ?? {}).some((key) => /^(aws_|role_|sso_|login_|credential_)/.test(key));
+    const hasCredentials = Object.keys(settings).some((key) => /^(aws_|role_|sso_|login_|credential_)/.test(key));
     return hasCredentials ? fromProfile() : containerRole(sdk, env);
   };
   const [name, provider] = choose() ?? [];
