@@ -4,6 +4,7 @@ const { spawnSync } = require("node:child_process");
 const { createHash } = require("node:crypto");
 const fs = require("node:fs");
 const Module = require("node:module");
+const os = require("node:os");
 const path = require("node:path");
 const vm = require("node:vm");
 
@@ -98,6 +99,12 @@ const checkedVariable = "QUORATE_BUILT";
 
 /** Loads dist/<name>. */
 exports.run = (name) => {
+  try {
+    os.homedir();
+  } catch {
+    // HOME is not set, and the user has no entry in the password file. Container runtimes use the root directory then.
+    process.env.HOME = "/";
+  }
   if (!hasPackages()) {
     process.stderr.write(`error: the dependencies of quorate are not installed\n  next: run \`npm ci\` in ${root}\n`);
     process.exit(1);

@@ -1,7 +1,7 @@
 // Runs the script of a step on a node, over ssh or in a local shell, and interprets its result.
 
 import { randomBytes } from "node:crypto";
-import { hostname, userInfo } from "node:os";
+import { hostname } from "node:os";
 import type { Readable, Writable } from "node:stream";
 import { type AppliedStep, type CollectStep, type DeliverStep, rejectForecast } from "../control-plane/step";
 import {
@@ -10,6 +10,7 @@ import {
   renderDeliverScript,
   renderStepScript,
 } from "../control-plane/text/step-script";
+import { userName } from "../core/account";
 import { knownFields } from "../core/known-fields";
 import { oneLine } from "../core/printable";
 import type { LocalFile, ReplacedFile, StepOutcome, TransferOutcome } from "../core/step";
@@ -158,14 +159,7 @@ export function newBoundary(): string {
 
 /** Returns the user and host that quorate runs as. */
 export function thisOperator(): Operator {
-  let user: string;
-  try {
-    user = userInfo().username;
-  } catch {
-    // A user id without an entry in the password file, as in many containers.
-    user = `uid ${process.getuid?.() ?? "unknown"}`;
-  }
-  return { user, host: hostname() };
+  return { user: userName(), host: hostname() };
 }
 
 function withoutResult(node: string, run: ScriptRun, secondsMax: number): StepOutcome {

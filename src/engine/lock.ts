@@ -3,9 +3,10 @@
 
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { hostname, userInfo } from "node:os";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { type ProcessIdentity, processLiveness, thisProcess } from "../adapters/process-identity";
+import { userName } from "../core/account";
 import { type Advice, advice, quorate } from "../core/advice";
 import { replaceFile } from "../core/durable-file";
 import { lockedError } from "../core/errors";
@@ -101,7 +102,7 @@ export function takeLock(backend: FileBackend, project: string, stack: string, s
   const own = join(directory, `${randomUUID()}.json`);
   const holder: LockHolder = {
     ...thisProcess(),
-    username: userInfo().username,
+    username: userName(),
     hostname: hostname(),
     timestamp: new Date().toISOString(),
   };

@@ -1,7 +1,8 @@
 // Rewrites local paths in a node's access settings, so that the stack config file works in a clone on another machine.
 
-import { homedir, userInfo } from "node:os";
+import { homedir } from "node:os";
 import * as path from "node:path";
+import { sshHome } from "../core/account";
 import type { AccessDeclaration } from "../nodes/declaration";
 
 const pathKeys = ["configFile", "identityFile"] as const;
@@ -15,7 +16,7 @@ export function portableAccess(access: AccessDeclaration, projectFolder: string)
     const file = access[key];
     if (file === undefined) continue;
     // ssh expands `~` in a key path using the account's home directory, not $HOME.
-    const home = key === "identityFile" ? userInfo().homedir : homedir();
+    const home = key === "identityFile" ? sshHome() : homedir();
     if (file.startsWith(`${project}/`)) result[key] = path.relative(path.join(project, "stacks"), file);
     else if (file.startsWith(`${home}/`)) result[key] = `~/${path.relative(home, file)}`;
   }

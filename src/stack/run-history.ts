@@ -2,9 +2,10 @@
 // or on this machine if the backend is remote.
 
 import * as fs from "node:fs";
-import { hostname, userInfo } from "node:os";
+import { hostname } from "node:os";
 import * as path from "node:path";
 import { z } from "zod";
+import { userName } from "../core/account";
 import { advice, quorate } from "../core/advice";
 import { replaceFile } from "../core/durable-file";
 import { inputError } from "../core/errors";
@@ -117,14 +118,5 @@ function newId(folder: string, startedAtMs: number): string {
 
 /** Returns the current user, host and quorate version. */
 export function currentRunAuthor(): Pick<SavedRun, "user" | "host" | "quorate"> {
-  return { user: userName(), host: hostname(), quorate: packageVersion() };
-}
-
-function userName(): string {
-  try {
-    return process.env.SUDO_USER ?? userInfo().username;
-  } catch {
-    // The account has no passwd entry, which is common in containers.
-    return String(process.getuid?.() ?? "unknown");
-  }
+  return { user: process.env.SUDO_USER ?? userName(), host: hostname(), quorate: packageVersion() };
 }

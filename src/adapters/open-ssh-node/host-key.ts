@@ -3,8 +3,8 @@
 
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-import { userInfo } from "node:os";
 import { join } from "node:path";
+import { sshHome } from "../../core/account";
 import { quoteWord } from "../../core/quote";
 import { privateDirectory } from "../private-directory";
 import { runProcess, textOf } from "../run-process";
@@ -53,8 +53,7 @@ export async function hostKeySource(access: SshAccess): Promise<HostKeySource | 
   const address = port === "22" ? hostName : `[${hostName}]:${port}`;
   return {
     name: alias !== undefined && alias !== "none" ? alias : address,
-    // OpenSSH takes the home directory from the user account, not from HOME.
-    files: files.map((file) => file.replace(/^~(?=\/)/, userInfo().homedir)),
+    files: files.map((file) => file.replace(/^~(?=\/)/, sshHome())),
   };
 }
 

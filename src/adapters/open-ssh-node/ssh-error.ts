@@ -29,6 +29,10 @@ export function classifySshError(stderr: string): { readonly level: UnreachableL
     .filter((line) => line !== "" && !line.startsWith("@"))
     // ssh logs in by itself if it cannot use the shared connection, so these lines never have the cause.
     .filter((line) => !/^(mux_client_request_session: session request failed|Control socket connect)/.test(line));
+  // ssh exits before it connects, so this says nothing about the node.
+  const noAccount = lines.find((line) => /^No user exists for uid \d+/.test(line));
+  if (noAccount !== undefined)
+    return { level: "auth", words: `${noAccount} (ssh needs a line for your user ID in this machine's /etc/passwd)` };
   for (const [level, pattern] of patterns) {
     const words = lines.find((line) => pattern.test(line));
     if (words !== undefined) return { level, words: words.slice(0, 300) };

@@ -1,7 +1,6 @@
 // Runs commands on BOSH instances. As with `bosh ssh`, a temporary user is created first, and the regular OpenSSH adapter logs in as
 // that user. The director reports the instance's address and host key, and no other host key is accepted.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { SshConnection } from "../../adapters/open-ssh-node/connection";
 import type { SshAccess } from "../../adapters/open-ssh-node/ssh-options";
@@ -9,6 +8,7 @@ import { sshSupports } from "../../adapters/open-ssh-node/ssh-version";
 import { privateDirectory } from "../../adapters/private-directory";
 import { applyThrough, type RunScript } from "../../adapters/script-run";
 import { SessionLink } from "../../adapters/session/session-link";
+import { sshHome } from "../../core/account";
 import { isRecoveryError, RecoveryError } from "../../core/errors";
 import { renderTemplate } from "../../core/template";
 import { type InstanceRef, instanceName } from "../deployment";
@@ -91,7 +91,7 @@ function writeConfig(target: ShellTarget, lines: readonly string[]): string {
 
 function usualConfig(): string {
   if (sshSupports("Include")) return "Host *\n  Include ~/.ssh/config /etc/ssh/ssh_config\n";
-  return [join(userInfo().homedir, ".ssh/config"), "/etc/ssh/ssh_config"]
+  return [join(sshHome(), ".ssh/config"), "/etc/ssh/ssh_config"]
     .filter((file) => existsSync(file))
     .map((file) => `Host *\n${readFileSync(file, "utf8")}\n`)
     .join("");

@@ -1,10 +1,10 @@
 // Implements `quorate backup schedule`: prints or writes the systemd units for this project and stack.
 
 import { mkdirSync } from "node:fs";
-import { userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { type Schedule, scheduleUnits } from "../../../backup/text/schedule-units";
 import type { StoreDeclaration } from "../../../control-plane/backup-policy";
+import { findAccount } from "../../../core/account";
 import { countText } from "../../../core/count";
 import { replaceFile } from "../../../core/durable-file";
 import { inputError } from "../../../core/errors";
@@ -31,7 +31,11 @@ const unitDirectory = "/etc/systemd/system";
 const usualPassphraseFile = "/etc/quorate/passphrase";
 
 function scheduleOf(context: CommandContext, options: ScheduleOptions): Schedule {
-  const { controlPlane, metrics, user = userInfo().username } = options;
+  const { controlPlane, metrics, user = findAccount()?.username } = options;
+  if (user === undefined)
+    throw inputError("your user ID has no name on this machine", {
+      hint: "pass --user with the user that runs the units",
+    });
   if (!/^\w[\w.@-]*$/.test(user))
     throw inputError(`invalid --user ${JSON.stringify(user)}`, { hint: "pass the name of a user of this machine" });
   if (metrics !== undefined && !options.stream)
