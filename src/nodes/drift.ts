@@ -45,6 +45,8 @@ type OtherDrift = { readonly node: string } & (
       readonly kubeconfig: string;
       readonly detail: string;
     }
+  /** The component has run since before this run's restore. */
+  | { readonly kind: "restore-not-loaded"; readonly component: string }
   | { readonly kind: "node-unregistered"; readonly reason: string }
   | { readonly kind: "service-not-running"; readonly service: string; readonly state: string; readonly detail: string }
   /** The service would not start after a reboot. It may be running now. `isOfMember`: it is the unit of an etcd member. */

@@ -139,6 +139,7 @@ function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextS
       return "read the kubelet's log: `journalctl -u kubelet`";
     case "api-check-failed":
     case "credentials-not-loaded":
+    case "restore-not-loaded":
       return advice`run ${quorate("doctor")} again in a minute; if the check still fails, read the component's log on the node`;
     case "certificate":
       if (nodes[drift.node]?.files?.[drift.path] !== undefined)

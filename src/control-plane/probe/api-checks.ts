@@ -17,6 +17,7 @@ const timeouts = { connect: 5, read: 8, write: 13, section: 30 } as const;
 
 export function apiSection(request: ApiCheckRequest, timeoutSeconds: number): SectionScript {
   const text = renderTemplate(`nodes/probe/${name}`, {
+    withWorkers: false,
     ...request,
     connectSeconds: scaleLimit(timeouts.connect, timeoutSeconds),
     readSeconds: scaleLimit(timeouts.read, timeoutSeconds),

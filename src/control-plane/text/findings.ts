@@ -23,6 +23,7 @@ const order: readonly Drift["kind"][] = [
   "etcd-member",
   "etcd-paused",
   "credentials-not-loaded",
+  "restore-not-loaded",
   "pod-not-running",
   "pod-outdated",
   "node-unregistered",

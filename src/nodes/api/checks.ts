@@ -22,7 +22,7 @@ export const apiCheckNames = [
 export type ApiCheckName = (typeof apiCheckNames)[number];
 
 /** The checks of things outside the control plane. Their results can only become notes. */
-const advisoryCheckNames = ["aggregated", "kubeconfig-copy"] as const;
+const advisoryCheckNames = ["aggregated", "kubeconfig-copy", "workers", "worker-leases"] as const;
 
 /** The notes from the API checks that are the same on every node. */
 export const clusterNoteKinds: readonly string[] = ["pod-creation-refused", "api-service-unavailable"];
@@ -38,6 +38,8 @@ export const recentErrorSeconds = 35;
 /** The longest pause before a controller retries. Source: client-go util/workqueue/default_rate_limiters.go. */
 export const retrySecondsMax = 1000;
 
+const leaseSchema = z.object({ holder: z.string(), renewedAtSeconds: seconds, durationSeconds: z.number() });
+
 const responseSchema = z.object({
   check: z.enum([...apiCheckNames, ...advisoryCheckNames]),
   kubeconfig: z.string().describe("The file whose credentials were used."),
@@ -49,7 +51,12 @@ const responseSchema = z.object({
     .describe('"not-sent" means that curl could not use the kubeconfig\'s certificate, key or CA.'),
   status: z.number().int().optional().describe("The HTTP status, if the server answered."),
   message: z.string().optional().describe("The error from the server or from curl. Absent for a success."),
-  lease: z.object({ holder: z.string(), renewedAtSeconds: seconds, durationSeconds: z.number() }).optional(),
+  lease: leaseSchema.optional(),
+  leases: z.array(leaseSchema).optional().describe("The leases of all kubelets."),
+  workers: z
+    .array(z.object({ name: z.string(), isReady: z.boolean() }))
+    .optional()
+    .describe("The Nodes without a control-plane role."),
   ready: z.object({ status: z.string(), message: z.string() }).optional().describe("The Node's Ready condition."),
   pressures: z
     .array(z.string())
@@ -86,6 +93,8 @@ export interface ApiCheckRequest {
   readonly nodeName: string;
   /** The address and port of the node's own API server. */
   readonly localServer: string;
+  /** Also lists all Nodes and their leases, which is costly in a large cluster. */
+  readonly withWorkers?: boolean;
   /** The pods whose kubeconfig is used to read their lease and to list Nodes. `lease` is NAMESPACE/leases/NAME. */
   readonly clients: readonly {
     readonly check: ApiCheckName;

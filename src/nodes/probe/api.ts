@@ -62,6 +62,9 @@ function parseResponse(values: readonly string[], records: readonly ProbeRecord[
   const pieces = valuesOf(records, "body").filter(([name]) => name === check);
   const object = parsedJson(decodeText(pieces.map(([, piece]) => piece).join("")));
   if (!isJsonObject(object)) return answered;
+  if (check === "workers") return object.kind === "Table" ? { ...answered, workers: parseWorkers(object) } : answered;
+  if (check === "worker-leases")
+    return { ...answered, leases: objectsAt(object, "items").flatMap((lease) => parseLease(lease) ?? []) };
   return {
     ...answered,
     ...knownFields({ lease: parseLease(object), ...parseNode(object), unavailable: parseUnavailable(object) }),
@@ -84,6 +87,15 @@ function parseNode(node: JsonObject) {
       taints.filter((key) => /^node\.[a-z.]*kubernetes\.io\/(unschedulable|uninitialized)$/.test(key)),
     ),
   };
+}
+
+/** Reads a Table of Nodes. The status and the roles are lists, such as "Ready,SchedulingDisabled". */
+function parseWorkers(table: JsonObject): NonNullable<ApiResponse["workers"]> {
+  return objectsAt(table, "rows").flatMap((row) => {
+    const [name = "", status = "", roles = ""] = stringsAt(row, "cells") ?? [];
+    const isControlPlane = roles.split(",").some((role) => role === "control-plane" || role === "master");
+    return isControlPlane ? [] : [{ name, isReady: status.split(",").includes("Ready") }];
+  });
 }
 
 /** Returns the unavailable services in a Table of APIServices. */

@@ -9,6 +9,7 @@ import { isReportedBy } from "../../control-plane/converge/fail-fast";
 import { diagnoseFailure, diagnosePlan, observeCauses } from "../../control-plane/converge/plan-causes";
 import { converge, observeAll, observeSkippingHashes } from "../../control-plane/converge/round";
 import { withEachWaitOnce } from "../../control-plane/converge/wait-events";
+import { checkWorkers } from "../../control-plane/converge/workers";
 import {
   type ControlPlaneDeclaration,
   controlPlaneSchema,
@@ -232,6 +233,15 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           onUnshownSteps: (steps) =>
             void context.log("info", `the nodes changed after the preview; additional steps: ${steps.join("; ")}`),
         });
+        const onEvent = withEachWaitOnce((event) => {
+          files.noteEvent(event);
+          record?.add(eventEntry(event, controlPlane, secrets));
+          if (event.kind === "planned" && firstNotes === undefined) {
+            firstNotes = event.plan.notes.map(findingSentence);
+          }
+          if (event.kind === "planned") void consentLog.logAccepted(event.plan);
+          logProgress(event, context);
+        });
         const result = await converge({
           controlPlane: controlPlane,
           nodes,
@@ -249,17 +259,13 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           ...cache.takeExpectations(controlPlane),
           skipsApiChecks: !isWhole,
           isCancelled: context.isCancelled,
-          onEvent: withEachWaitOnce((event) => {
-            files.noteEvent(event);
-            record?.add(eventEntry(event, controlPlane, secrets));
-            if (event.kind === "planned" && firstNotes === undefined) {
-              firstNotes = event.plan.notes.map(findingSentence);
-            }
-            if (event.kind === "planned") void consentLog.logAccepted(event.plan);
-            logProgress(event, context);
-          }),
+          onEvent,
         });
-        const { plan, observations } = result;
+        const { observations } = result;
+        const workers = isWhole
+          ? await checkWorkers(result, { nodes, clock, onEvent, isCancelled: context.isCancelled })
+          : [];
+        const plan = { ...result.plan, notes: [...result.plan.notes, ...workers] };
         await consentLog.logLastPlan(controlPlane.accept, plan);
         const newNotes = plan.notes.filter((note) => firstNotes?.includes(findingSentence(note)) !== true);
         if (record === undefined) await logNotes(newNotes, context);

@@ -42,6 +42,8 @@ function partsOf(drift: Drift): readonly DriftedPart[] {
       return part("StaticPod", drift.pod, "runs an old manifest");
     case "credentials-not-loaded":
       return part(drift.component === "kubelet" ? "Service" : "StaticPod", drift.component, "old credentials");
+    case "restore-not-loaded":
+      return part(drift.component === "kubelet" ? "Service" : "StaticPod", drift.component, "old cache");
     case "service-not-running":
       return part("Service", drift.service, drift.state, { state: liveAndDeclared(drift.state, "running") });
     case "service-not-enabled":

@@ -86,6 +86,7 @@ const unhealthyKinds: readonly Drift["kind"][] = [
   "node-unregistered",
   "api-check-failed",
   "credentials-not-loaded",
+  "restore-not-loaded",
   "etcd-member",
   "etcd-alarm",
 ];

@@ -94,7 +94,10 @@ describe("a restore that replaces a CA", () => {
 
   it("restarts the clients that are older than the files after an interruption [guard: leave-old-ca-loaded]", () => {
     expect(plan([], { writtenAtSeconds: { [ca]: 4e9 } }).runnable).to.deep.equal(["restartPod"]);
-    expect(plan([], { writtenAtSeconds: { [ca]: 1 } }).steps.join()).not.to.contain("restart");
+    const { steps } = plan([], { writtenAtSeconds: { [ca]: 1 } });
+    expect(steps.slice(0, steps.indexOf("etcdRestoreSnapshot cp-0")).join())
+      .to.contain("etcd")
+      .and.not.to.contain("restart");
   });
 });
 

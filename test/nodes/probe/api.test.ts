@@ -27,6 +27,15 @@ const apiServices = JSON.stringify({
     { cells: ["v1beta1.metrics.k8s.io", "kube-system/metrics-server", "False (ServiceNotFound)", "1h"] },
   ],
 });
+const nodeTable = JSON.stringify({
+  kind: "Table",
+  rows: [
+    { cells: ["cp-0", "Ready", "control-plane,etcd", "1h"] },
+    { cells: ["w-0", "Ready,SchedulingDisabled", "<none>", "1h"] },
+    { cells: ["w-1", "NotReady", "worker", "1h"] },
+  ],
+});
+const leaseList = '{"items":[{"spec":{"holderIdentity":"w-0","renewTime":"2026-01-01T00:00:00.1Z"}},{"spec":{}}]}';
 
 describe("the script of the API checks", () => {
   let directory: string;
@@ -49,6 +58,8 @@ describe("the script of the API checks", () => {
       if (url.includes("/secrets") && isSecretCutOff) response.write(secret, () => response.destroy());
       else if (url.includes("/secrets")) response.end(secret);
       else if (url.includes("/apiservices")) response.end(apiServices);
+      else if (url.includes("/nodes?includeObject")) response.end(nodeTable);
+      else if (url.includes("/kube-node-lease/leases?")) response.end(leaseList);
       else if (url.includes("/nodes/cp-0?")) response.end(nodeObject);
       else if (method === "GET" && url.includes("/leases/"))
         response.end(
@@ -80,7 +91,7 @@ describe("the script of the API checks", () => {
     );
   }
 
-  async function check() {
+  async function check(more = {}) {
     const clients = [
       {
         check: "kube-scheduler-lease",
@@ -89,7 +100,7 @@ describe("the script of the API checks", () => {
         lease: "kube-system/leases/s",
       },
     ] as const;
-    const { text } = apiSection({ nodeName: "cp-0", localServer: `127.0.0.1:${port}`, clients }, 10);
+    const { text } = apiSection({ nodeName: "cp-0", localServer: `127.0.0.1:${port}`, clients, ...more }, 10);
     const script = text.replaceAll("/etc/kubernetes", directory).replaceAll("/var/log/pods", directory);
     const { stdout } = await promisify(execFile)("sh", [
       "-c",
@@ -117,6 +128,17 @@ describe("the script of the API checks", () => {
     const writes = requests.filter((request) => !request.startsWith("GET "));
     expect(writes).to.have.length(2);
     for (const write of writes) expect(write).to.contain("dryRun=All");
+  });
+
+  it("lists the workers and their leases on request", async () => {
+    const { byName } = await check({ withWorkers: true });
+    expect(byName.workers.workers).to.deep.equal([
+      { name: "w-0", isReady: true },
+      { name: "w-1", isReady: false },
+    ]);
+    expect(byName["worker-leases"].leases).to.deep.equal([
+      { holder: "w-0", renewedAtSeconds: 1_767_225_600, durationSeconds: 0 },
+    ]);
   });
 
   it("keeps the cause at the end of a long log line, until the controller's next retry", async () => {

@@ -129,7 +129,7 @@ function isAbout(drift: Drift, name: string): boolean {
   if (drift.kind === "certificate") return drift.path === name;
   if (drift.kind === "manifest-stray") return drift.fileName === basename(name);
   if (drift.kind === "api-check-failed") return drift.about === name;
-  return drift.kind === "credentials-not-loaded" && drift.component === name;
+  return "component" in drift && drift.component === name;
 }
 
 function nodeAt(name: string, { controlPlane, observations }: ScopeFacts): FileNode | undefined {

@@ -96,6 +96,8 @@ export function driftFinding(drift: Drift, changesMax = 5): Finding {
         path: drift.kubeconfig,
         evidence: drift.detail,
       });
+    case "restore-not-loaded":
+      return finding(`${drift.component} has run since before the restore`, { about: drift.component });
     case "node-unregistered":
       return finding(drift.reason, { about: "kubelet" });
     case "etcd-member":

@@ -11,12 +11,14 @@ import { applyRestoreRules } from "../holds/apply";
 import { mayHaveKeyInMemory } from "../keys/in-memory";
 import { proposeRestore } from "./propose";
 import { hasRestoredData, membersInput, type RestoreInput, whyNotRestored } from "./request";
+import { StaleClients } from "./stale-clients";
 
 type Replan = (controlPlane: ControlPlaneDeclaration, observations: readonly NodeObservation[]) => Plan;
 
 export class RestoreStage {
   /** Once a plan has restored, its stops make the members look as if they only needed a start. */
   private isNeeded = false;
+  private readonly clients = new StaleClients();
 
   /** `replan` makes the plan for other nodes or another declaration, without this stage. */
   constructor(private readonly replan: Replan) {}
@@ -36,7 +38,9 @@ export class RestoreStage {
     const facts = { ...input, chain, restores, needless, consents: members ? restoreConsents(members) : given };
     const planned = applyRestoreRules(proposeRestore(plan, facts), facts);
     this.isNeeded ||= planned.steps.some((step) => isEtcdStep(step) || step.kind === "deliverPki");
-    return hasWrites && mayHaveKeyInMemory(input) ? { ...planned, needsApiChecks: true } : planned;
+    const isResumed = request === "data" && !this.clients.hasRemembered && planned.steps.length > 0;
+    const whole = restores || isResumed ? this.clients.remember(planned, input) : this.clients.propose(planned, input);
+    return hasWrites && mayHaveKeyInMemory(input) ? { ...whole, needsApiChecks: true } : whole;
   }
 
   /** A certificate repair holds back the etcd steps. The backup's files take the place of that repair. */

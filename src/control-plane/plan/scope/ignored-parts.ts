@@ -101,7 +101,7 @@ export class IgnoredParts {
     if (drift.kind === "manifest-stray") return this.hasPod(node, "*");
     if (drift.kind === "certificate") return this.hasCertificates(node) || this.hasDeclaredFile(node, drift.path);
     if (drift.kind === "api-check-failed") return this.hasComponent(node, drift.about);
-    return this.hasComponent(node, drift.kind === "credentials-not-loaded" ? drift.component : "kubelet");
+    return this.hasComponent(node, "component" in drift ? drift.component : "kubelet");
   }
 
   /** Checks whether the step changes, restarts or waits for an ignored part. */
