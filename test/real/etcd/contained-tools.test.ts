@@ -112,8 +112,6 @@ describe("a node whose only etcdctl is in etcd's image", function () {
         directories: [data],
         isMember: true,
         mayLoseEncryption: false,
-        pod: undefined,
-        unit: undefined,
         declaredImages: [],
       }),
     );
