@@ -170,6 +170,26 @@ describe("etcd's data that was moved without a capture", function () {
       expectWording(plan.blockers.flatMap(({ message, nextStep }) => [message, nextStep]));
     });
 
+  for (const count of [1, 3])
+    it(`is not looked for in a mistyped directory when the kubelet starts (${count} nodes) [guard: boot-in-other-directory]`, async () => {
+      const cluster = new FileCluster(count);
+      await cluster.repair();
+      const on = { node: "cp-0", fileName: "etcd.yaml" };
+      const volume = cluster.controlPlane.nodes["cp-0"].staticPods.etcd.spec.volumes.findIndex(
+        ({ hostPath }) => hostPath.path === "/var/lib/etcd",
+      );
+      cluster.suffer([
+        { kind: "service-stopped", node: "cp-0", service: "kubelet" },
+        { kind: "containers-stopped", node: "cp-0" },
+        { kind: "manifest-set", ...on, path: ["spec", "volumes", volume, "hostPath", "path"], value: "/var/lbi/etcd" },
+      ]);
+      expect(await cluster.repair()).to.deep.equal([
+        "cp-0 etcdPauseMember cp-0",
+        "cp-0 startService kubelet",
+        "cp-0 etcdStartMember cp-0",
+      ]);
+    });
+
   it("is given up with consent", async () => {
     const { steps, accepted } = accept(await stoppedAfterMove(1, false)).preview();
     expect(steps.map(stepName)).to.include("cp-0 etcdStartMember cp-0");

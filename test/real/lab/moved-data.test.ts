@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { AdoptedCluster } from "./adopted-cluster";
 import { runScript } from "./causes/run-script";
-import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
+import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 
 const mount = (path: string) => `sed -i 's#^      path: /var/lib/etcd$#      path: ${path}#' $manifests/etcd.yaml`;
 
@@ -31,6 +31,7 @@ describe("a stopped kubeadm node whose etcd manifest names another directory", f
     await shell("mv /root/lost.yaml $manifests/etcd.yaml");
     await cluster.expect(0, "up", "--yes");
     await lab.kubectl("get configmap before-typo");
+    await shell("test ! -e /var/lbi/etcd/member");
   });
 
   it("starts on the moved data, not on the old copy, and is in sync after the printed commands", async () => {
@@ -56,7 +57,10 @@ describe("a stopped kubeadm node whose etcd manifest names another directory", f
 
     const [, declare, update] = /to keep \/data\/etcd, run `quorate ([^`]+)`, then run `quorate ([^`]+)`/.exec(output);
     await cluster.expect(0, ...declare.split(" "));
-    await cluster.expect(0, ...update.split(" "), "--yes");
+    // A manifest is adopted only once its pod has passed a probe, which `up` does not wait for in a refused run.
+    await waitUntil("the manifest is adopted", () => cluster.expect(0, ...update.split(" "), "--yes"), {
+      deadlineMs: 120_000,
+    });
     await cluster.expect(0, "up", "--yes");
     await cluster.expectWorking();
     await lab.kubectl("get configmap after-move");

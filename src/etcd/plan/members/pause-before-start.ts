@@ -33,6 +33,10 @@ function isSafeToStart(planning: Planning, member: AssessedMember): boolean {
   const clusterId = quorum === undefined ? planning.input.history.lastClusterId : member.entry && quorum.clusterId;
   if (moved !== undefined && moved.clusterId === clusterId) return true;
   if (movedTo !== undefined && member.state === "voting") return true;
+  // The definition names a directory without the member's newest data. An API server would serve that cluster to the workers.
+  const configured = etcd.settings?.configured?.dataDirectory ?? etcd.data.directory;
+  // guard: boot-in-other-directory
+  if (movedTo === undefined && configured !== etcd.data.directory && !etcd.service.hasProcess) return false;
   if (quorum !== undefined) return isOwnData(etcd, quorum, member) || canOnlyJoin(planning, member, etcd, quorum);
   // Without a quorum, the data is safe only if no other node has a different cluster id. Otherwise it might belong to a forked cluster.
   if (etcd.data.state !== "present" || etcd.data.identity === undefined) return false;
