@@ -23,6 +23,8 @@ type PodDrift = { readonly node: string; readonly pod: string } & (
       readonly isUnprobed?: boolean;
     }
   | { readonly kind: "pod-outdated"; readonly reason: string }
+  /** The host's file or directory at `path` was replaced, and a container still has the former one. */
+  | { readonly kind: "mount-stale"; readonly path: string }
 );
 
 /** Any other drift. */

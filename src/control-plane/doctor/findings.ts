@@ -135,6 +135,8 @@ function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextS
       return `read the pod's log on the node: \`crictl ps -a --name ${drift.pod}\`, then \`crictl logs ID\`; if the pod has no container, read \`journalctl -u kubelet\``;
     case "pod-outdated":
       return "if the manifest is correct, run `systemctl restart kubelet`; otherwise check `journalctl -u kubelet` for errors about it";
+    case "mount-stale":
+      return `if the new ${drift.path} is correct, stop the containers of ${drift.pod} with \`crictl stop ID\`; the kubelet starts new ones`;
     case "node-unregistered":
       return "read the kubelet's log: `journalctl -u kubelet`";
     case "api-check-failed":

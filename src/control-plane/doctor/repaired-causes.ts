@@ -92,6 +92,7 @@ export function withRepairAdvice(
       plans((step) => "service" in step && componentOfService(step.service) === component);
     if (kind === "service-not-running") return starts(about);
     if (kind === "pod-outdated") return starts("kubelet");
+    if (kind === "mount-stale") return plans((step) => step.kind === "restartPod" && step.pod === about);
     if (kind === "endpoint-unreachable" && loadBalancerUnits.some(starts)) return true;
     const hasNewManifest = plan.drifts.some(
       (drift) => isManifestDrift(drift) && drift.node === where && drift.pod === about,

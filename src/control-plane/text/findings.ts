@@ -26,6 +26,7 @@ const order: readonly Drift["kind"][] = [
   "restore-not-loaded",
   "pod-not-running",
   "pod-outdated",
+  "mount-stale",
   "node-unregistered",
   "api-check-failed",
   "service-not-enabled",

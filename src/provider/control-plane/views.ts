@@ -40,6 +40,8 @@ function partsOf(drift: Drift): readonly DriftedPart[] {
       return part("StaticPod", drift.pod, drift.isUnready === true ? "not ready" : "not running");
     case "pod-outdated":
       return part("StaticPod", drift.pod, "runs an old manifest");
+    case "mount-stale":
+      return part("StaticPod", drift.pod, "mounts an old file");
     case "credentials-not-loaded":
       return part(drift.component === "kubelet" ? "Service" : "StaticPod", drift.component, "old credentials");
     case "restore-not-loaded":

@@ -83,6 +83,7 @@ export function unresolvedOf(plan: Plan): readonly Finding[] {
 
 const unhealthyKinds: readonly Drift["kind"][] = [
   "pod-outdated",
+  "mount-stale",
   "node-unregistered",
   "api-check-failed",
   "credentials-not-loaded",

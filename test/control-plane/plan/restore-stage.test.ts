@@ -14,6 +14,7 @@ import { encryptionFile } from "../../../src/simulator/encryption-keys";
 import { rehearseLive, summariseLive } from "../../../src/simulator/rehearsal/live-subject";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 import { expectWording } from "../../wording";
+import { adminConf, mountingPod, withPods } from "../converge/mounting-pods";
 
 const ca = "/etc/kubernetes/pki/etcd/ca.crt";
 const unreachable: Fault = { kind: "unreachable", node: "cp-2", level: "connect", message: "refused" };
@@ -26,8 +27,8 @@ const wiped: readonly Fault[] = [
 ];
 
 function inputOf(faults: readonly Fault[], files: Partial<NodeFiles>, more = {}) {
-  const { size = 3, rollsBack = size === 3, request = "data", edit = (text) => text, ...backup } = more;
-  const world = advance(faults.reduce(injectFault, kubeadmWorld(size)), 5);
+  const { size = 3, rollsBack = size === 3, request = "data", edit = (text) => text, pods, ...backup } = more;
+  const world = advance(faults.reduce(injectFault, pods ? withPods(kubeadmWorld(size), pods) : kubeadmWorld(size)), 5);
   const declare = (etcd = {}) => controlPlaneSchema.parse({ ...etcdDeclaration(etcd, size), certificates: {} });
   const observed = Object.keys(declare().nodes).map((name) => observeNode(world, name, declare()));
   const observations = JSON.parse(edit(JSON.stringify(observed)));
@@ -98,6 +99,16 @@ describe("a restore that replaces a CA", () => {
     expect(steps.slice(0, steps.indexOf("etcdRestoreSnapshot cp-0")).join())
       .to.contain("etcd")
       .and.not.to.contain("restart");
+  });
+
+  it("restarts an undeclared pod that mounts a restored file, and none that mounts its directory", () => {
+    const pods = [mountingPod("kube-vip", adminConf), mountingPod("parent", "/etc/kubernetes")];
+    const restartsFor = (path: string) =>
+      planOnce(inputOf([], { writtenAtSeconds: { [path]: 4e9 } }, { pods }))
+        .steps.filter(({ kind, pod }) => kind === "restartPod" && pods.some(({ metadata }) => metadata.name === pod))
+        .map(({ node, pod, isWatched }) => `${node} ${pod} ${isWatched}`);
+    expect(restartsFor(adminConf)).to.deep.equal(["cp-0 kube-vip true", "cp-1 kube-vip true", "cp-2 kube-vip true"]);
+    expect(restartsFor(ca)).to.deep.equal([]);
   });
 });
 

@@ -88,6 +88,11 @@ export function driftFinding(drift: Drift, changesMax = 5): Finding {
       });
     case "pod-outdated":
       return finding(`${drift.pod} is not running its current manifest`, { about: drift.pod, evidence: drift.reason });
+    case "mount-stale":
+      return finding(`${drift.pod} still has the former ${drift.path} mounted`, {
+        about: drift.pod,
+        variant: drift.path,
+      });
     case "api-check-failed":
       return finding(drift.problem, { about: drift.about, variant: drift.check, evidence: drift.detail });
     case "credentials-not-loaded":
