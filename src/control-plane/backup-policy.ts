@@ -45,7 +45,12 @@ const s3Store = z
       .regex(/^(?!(.*\/)?\.\.?(\/|$))[\w./=-]*$/, "must be a path of letters, digits and the characters . _ = -")
       .optional()
       .describe("The path in the bucket. Use one for each control plane. Default: none."),
-    endpoint: z.url().optional().describe("The URL of an S3-compatible server. Default: AWS S3."),
+    endpoint: z
+      .url()
+      .optional()
+      .describe(
+        "The URL of an S3-compatible server. Default: the server in the AWS environment or profile, or AWS S3.",
+      ),
     addressing: z
       .enum(["path", "virtual-host"])
       .optional()

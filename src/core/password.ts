@@ -110,7 +110,9 @@ export function containsCredential(text: string): boolean {
 export function credentialsIn(text: string): readonly string[] {
   const settings = text.replace(publicName, "").replace(/^[ \t]*#.*/gm, "");
   const wordsOf = (source: string) => source.match(/[^\s"',;=:@]{8,}/g) ?? [];
-  const shown = new Set(wordsOf(withoutPasswordsInText(settings).replace(randomWord, "")));
+  const shown = new Set(
+    wordsOf(withoutPasswordsInText(settings).replace(randomWord, "")).filter((word) => !tokenInUrl.test(`:${word}`)),
+  );
   return wordsOf(settings).filter((word) => !shown.has(word));
 }
 

@@ -878,7 +878,7 @@ export interface S3StoreArgs {
   readonly bucket: pulumi.Input<string>;
   /** The path in the bucket. Use one for each control plane. Default: none. */
   readonly prefix?: pulumi.Input<string>;
-  /** The URL of an S3-compatible server. Default: AWS S3. */
+  /** The URL of an S3-compatible server. Default: the server in the AWS environment or profile, or AWS S3. */
   readonly endpoint?: pulumi.Input<string>;
   /** Whether the bucket is in the URL's path or host name. Default: virtual-host for AWS S3, else path. */
   readonly addressing?: pulumi.Input<"path" | "virtual-host">;

@@ -41,6 +41,14 @@ describe("init's backup policy", () => {
     expect(fs.readdirSync(`${cwd}/site`)).to.deep.equal([]);
   });
 
+  it("refuses a URL with a login, and does not show it [guard: credential-in-backup-url]", async () => {
+    const inEndpoint = { backupTo: "s3://bucket", backupEndpoint: "https://kim:hunter22@127.0.0.1" };
+    for (const options of [inEndpoint, { backupTo: "s3://kim:hunter22@bucket" }])
+      expect(await choose({ ...options, backupKey: "key" }).catch(String))
+        .to.contain("a login")
+        .and.not.contain("hunter22");
+  });
+
   it("asks on a terminal, and again after an invalid answer", async () => {
     const answers = ["store", "site/key", "store", "key"];
     const stdin = Object.assign(new PassThrough(), { isTTY: true });

@@ -118,6 +118,12 @@ export async function offerBackup(
 }
 
 function storeOf(context: CommandContext, project: string, store: string, options: BackupOptions) {
+  // The URL is not shown, and the store would reject it later.
+  // guard: credential-in-backup-url
+  if ([options.backupEndpoint ?? "", store].some((url) => /:\/\/.*[@?]/.test(url)))
+    throw inputError("the URL of the backups must not contain a login or a query; nothing was written", {
+      hint: "remove it, and provide the credentials as docs/how-to/backup-stores.md describes",
+    });
   const s3 = knownFields({ endpoint: options.backupEndpoint, region: options.backupRegion });
   const [, bucket, prefix] = /^s3:\/\/([^/]*)\/?(.+)?$/.exec(store) ?? [];
   if (bucket !== undefined) return { kind: "s3", bucket, ...knownFields({ prefix }), ...s3 };

@@ -64,6 +64,9 @@ describe("credentials in configuration files", () => {
     expect(credentialsIn('root = "/var/lib/containerd"\npassword = "correct-horse"\n')).to.deep.equal([
       "correct-horse",
     ]);
+    expect(credentialsIn("server: https://example.com/in/x7Kp2mQ9rT4v")).to.deep.equal([
+      "//example.com/in/x7Kp2mQ9rT4v",
+    ]);
   });
 
   it("stay out of a program's last error, which keeps its ordinary words", () => {
