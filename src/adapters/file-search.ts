@@ -30,7 +30,7 @@ export async function searchFiles(
   const run = async (script: SectionScript) => {
     const answer = await shell.runSections({ sections: withTimeouts([script], timeoutSeconds), timeoutSeconds });
     if ("kind" in answer) throw new Error(answer.message);
-    const section = successfulSection(requireComplete(answer.sections, [script.name]), script.name);
+    const section = successfulSection(requireComplete(answer.sections), script.name);
     if (section.kind === "lost") throw new Error(section.reason);
     return section.stdout;
   };

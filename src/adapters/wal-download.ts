@@ -7,9 +7,7 @@ import { createGunzip } from "node:zlib";
 import { oneLine } from "../core/printable";
 import type { StepOutcome } from "../core/step";
 import { renderTemplate } from "../core/template";
-import type { RunScript } from "./script-run";
-
-const fileSecondsMax = 600;
+import { type RunScript, transferSecondsMax } from "./script-run";
 
 /** Copies the WAL files of `directory` on the node into the local directory `into`. The last record may be cut off. */
 export async function downloadWal(
@@ -44,7 +42,7 @@ async function download(
     () => undefined,
     (error: Error) => error.message,
   );
-  const run = await link.run(renderTemplate("etcd/probe/read-wal", source), fileSecondsMax, { output });
+  const run = await link.run(renderTemplate("etcd/probe/read-wal", source), transferSecondsMax, { output });
   // The stream is still open if the script never started.
   if (!output.writableEnded) output.destroy();
   const writeError = await writing;

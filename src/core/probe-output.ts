@@ -14,9 +14,15 @@ export type ProbeSection =
       /** Set if journalctl timed out. The output is valid, but may lack log lines. */
       readonly lacksJournal?: true;
     }
-  | { readonly kind: "lost"; readonly reason: string; readonly isTimedOut?: true };
+  | {
+      readonly kind: "lost";
+      readonly reason: string;
+      readonly isTimedOut?: true;
+      /** Set if the section stopped early, because its timeout is too short for a database of this size. */
+      readonly databaseBytes?: number;
+    };
 
-const timedOutSection: ProbeSection = { kind: "lost", reason: "it timed out", isTimedOut: true };
+const timedOutSection = { kind: "lost", reason: "it timed out", isTimedOut: true } as const;
 
 /** The line that templates/core/parts/timeout.hbs prints to standard error when a command times out. Never shown to the operator. */
 export const timeoutMarker = "@quorate-timeout";
@@ -52,6 +58,9 @@ function cutBetween(text: string, from: number, middle: Mark | undefined, last: 
   const stdout = text.slice(from, Math.max(from, middle.start - 1));
   const stderr = text.slice(middle.end, Math.max(middle.end, last.start - 1));
   if (Number(code) === killedExitCode) return timedOutSection;
+  // See templates/etcd/parts/database-time.hbs.
+  const [, databaseBytes] = /^@quorate-database-bytes (\d{1,15})$/m.exec(stderr) ?? [];
+  if (databaseBytes !== undefined) return { ...timedOutSection, databaseBytes: Number(databaseBytes) };
   if (length !== "any" && stdout.length !== Number(length))
     return lost(`the probe sent ${length} bytes but ${stdout.length} were received`);
   return {
@@ -69,10 +78,10 @@ export function hasTimedOut(section: ProbeSection): boolean {
   return section.isTimedOut === true;
 }
 
-/** Discards the named sections if a command in them timed out, because missing output would be mistaken for "not found". */
-export function requireComplete(sections: ProbeSections, names: readonly string[]): ProbeSections {
-  const incomplete = names.filter((name) => hasTimedOut(finishedSection(sections, name)));
-  return new Map([...sections, ...incomplete.map((name) => [name, timedOutSection] as const)]);
+/** Discards each section in which a command timed out, because its missing output would be mistaken for "not found". */
+export function requireComplete(sections: ProbeSections, exceptions: readonly string[] = []): ProbeSections {
+  const incomplete = [...sections].filter(([name, section]) => hasTimedOut(section) && !exceptions.includes(name));
+  return new Map([...sections, ...incomplete.map(([name]) => [name, timedOutSection] as const)]);
 }
 
 /** Returns the named section if it exited with code 0, otherwise a lost section. */

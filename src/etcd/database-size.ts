@@ -1,5 +1,6 @@
 // The sizes of an etcd database: its quota, and the disk space and time that a step needs to read or write all of it.
 
+import { defaultProbeTimeoutSeconds, scaleLimit } from "../core/probe-timeout";
 import { answered, type EtcdObservation } from "./observation";
 
 /** The default of --quota-backend-bytes. Source: etcd server/storage/quota.go, DefaultQuotaBytes. */
@@ -41,7 +42,7 @@ export function quotaShortfall(
   members: readonly (EtcdObservation | undefined)[],
   presentBytes: number | undefined,
 ): QuotaShortfall | undefined {
-  const sizeBytes = Math.max(0, ...members.map((member) => sizeOf(member) ?? 0));
+  const sizeBytes = largestDatabaseBytes(members);
   const answering = members.filter((member) => answered(member?.status) !== undefined);
   const isInUse = answered(own?.status)
     ? quotaOf(own) === quotaBytes
@@ -68,6 +69,11 @@ function sizeOf(member: EtcdObservation | undefined): number | undefined {
   return answered(member?.status)?.dbSizeBytes ?? member?.data.databaseBytes;
 }
 
+/** Returns the size of the largest database, as its member reports it or as it is on disk. 0 if no size is known. */
+export function largestDatabaseBytes(members: readonly (EtcdObservation | undefined)[]): number {
+  return Math.max(0, ...members.map((member) => sizeOf(member) ?? 0));
+}
+
 /** A member with a leader has the current data. Without one, any member that was not measured may have more. */
 function isSizeKnown(members: readonly (EtcdObservation | undefined)[]): boolean {
   if (members.some((member) => answered(member?.status)?.leaderId !== undefined)) return true;
@@ -82,10 +88,21 @@ function isSizeKnown(members: readonly (EtcdObservation | undefined)[]): boolean
 export const reservedDiskBytes = 512 * 1024 * 1024;
 
 /**
- * The lowest throughput that step timeouts allow for. The slowest disk that etcd recommends recovers 100 MB in 15 s. This value is
- * about a third of that rate, because a step writes the file, hashes it and reads it back. Source: etcd docs, hardware recommendations.
+ * The lowest throughputs that timeouts allow for. Every timeout for work on a whole database is a fixed time, plus the database's size
+ * divided by one of these. The slowest disk that etcd recommends recovers 100 MB in 15 s. Source: etcd docs, hardware recommendations.
  */
-const bytesPerSecond = 2_000_000;
+const bytesPerSecond = {
+  /** A third of that rate, because a step writes the file, hashes it and reads it back. A step is not repeated with more time. */
+  step: 2_000_000,
+  /** A check only reads, and `up` repeats it with four times the timeout, which allows for that rate. */
+  check: 25_000_000,
+} as const;
+
+/** The fixed timeouts of the checks are long enough for a database of this size. */
+export const smallDatabaseBytes = 100_000_000;
+
+/** The size comes from a node. No timeout grows beyond the one for this size, which is 30 times what etcd recommends. */
+const timedBytesMax = 256_000_000_000;
 
 /** Returns the free bytes that a disk needs to store a copy of the database. */
 export function diskSpaceForDatabase(databaseBytes: number): number {
@@ -94,7 +111,18 @@ export function diskSpaceForDatabase(databaseBytes: number): number {
 
 /** Returns the extra seconds that a step gets for processing a database of this size. */
 export function secondsForDatabase(databaseBytes: number): number {
-  return Math.ceil(databaseBytes / bytesPerSecond);
+  return Math.ceil(Math.min(databaseBytes, timedBytesMax) / bytesPerSecond.step);
+}
+
+/** Returns the extra seconds that a check gets for reading a database of this size. They scale with the probe timeout. */
+export function secondsToRead(databaseBytes: number, probeTimeoutSeconds = defaultProbeTimeoutSeconds): number {
+  if (databaseBytes <= smallDatabaseBytes) return 0;
+  return scaleLimit(Math.min(databaseBytes, timedBytesMax) / bytesPerSecond.check, probeTimeoutSeconds);
+}
+
+/** Returns the seconds in which a started member must respond. It first opens its database, or receives it from the leader. */
+export function secondsToStart(databaseBytes: number): number {
+  return 300 + secondsForDatabase(databaseBytes);
 }
 
 /** The timeout on the node for a step that does not move data. systemd allows a unit 90 s to start and 90 s to stop. */

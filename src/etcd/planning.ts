@@ -7,6 +7,7 @@ import type { JsonObject } from "../core/json";
 import type { ChangeReason } from "../nodes/change-reasons";
 import type { AssessedMember, EtcdAssessment, EtcdHistory, EtcdNodeView, EtcdQuorum } from "./assessment";
 import type { etcdReasons } from "./blocker-reasons";
+import { largestDatabaseBytes } from "./database-size";
 import type { EtcdDeclaration } from "./declaration";
 import type { EtcdWriter } from "./declared-fields";
 import { isSameId } from "./member-id";
@@ -158,6 +159,11 @@ export function isOwnData(etcd: EtcdObservation, quorum: EtcdQuorum, member: Ass
 export function databaseBytes(planning: Planning): number {
   const sizes = planning.settings.flatMap(({ node }) => databaseBytesOn(planning, node) ?? []);
   return Math.max(0, ...sizes);
+}
+
+/** Returns the size that timeouts allow for. Unlike `databaseBytes`, it includes the files of members that do not respond. */
+export function timedDatabaseBytes(planning: Planning): number {
+  return largestDatabaseBytes(planning.settings.map(({ node }) => etcdOf(planning, node)));
 }
 
 /** Returns the database size in bytes that a node's member reports, if any. */

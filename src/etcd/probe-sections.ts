@@ -1,11 +1,8 @@
 // Lists the etcd sections of the probe (the script that inspects a node). Each section is a part of the script with its own timeout
 // and output. The code that renders the sections and the code that parses them share this list.
 
-/** The timeout for hashing a member's store. Reading 8 GB takes about 10 s. */
+/** The timeout for hashing a member's store. A large one gets more time: see `secondsToRead`. */
 export const hashSeconds = 18;
-
-/** An earlier revision is hashed too only if the first hash took less than this. */
-export const secondHashWithinSeconds = 3;
 
 /** The timeout for any other query to etcd. */
 export const callSeconds = 4;

@@ -16,7 +16,17 @@ function laterRound(): SectionRequests {
 }
 
 /** These differ between any two observations. etcd's answers are never reused. */
-const movingKeys = ["readings", "timeSeconds", "freeBytes", "processAgeSeconds", "status", "read", "hash", "keyCount"];
+const movingKeys = [
+  "readings",
+  "timeSeconds",
+  "freeBytes",
+  "databaseBytes",
+  "processAgeSeconds",
+  "status",
+  "read",
+  "hash",
+  "keyCount",
+];
 
 function comparable(node: NodeObservation): JsonValue {
   const byText = (a: unknown, b: unknown) => JSON.stringify(a).localeCompare(JSON.stringify(b));

@@ -20,8 +20,6 @@ import type { GrpcCalls } from "./grpc";
 import { connectAs } from "./login";
 import { NodePipes } from "./node-pipe";
 
-/** The node ends the pipe after this time. A caller that still needs it reconnects, with the node's current certificates. */
-const pipeSecondsMax = 24 * 3600;
 /** A snapshot fails if etcd sends nothing for this long. */
 const snapshotSilenceSeconds = 60;
 
@@ -35,7 +33,7 @@ export async function openEtcdConnection(
   const target = etcd && pipeTarget(etcd, node);
   if (target === undefined)
     return failed("not-asked", `${node} has no etcd member with an https client URL and without a client command`);
-  const pipe = await new NodePipes(shell, target, pipeSecondsMax).dial(timeoutSeconds);
+  const pipe = await new NodePipes(shell, target).dial(timeoutSeconds);
   if ("kind" in pipe) return pipe;
   const connection = connectionOver(connectAs(etcdLoginOf(etcd, process.env), pipe), node, timeoutSeconds);
   const status = await connection.status();

@@ -21,6 +21,8 @@ export interface Pipe {
   readonly output: Readable;
   /** Resolves with the reason when the connection has ended. Never rejects. */
   readonly ended: Promise<FailedAnswer>;
+  /** How long the pipe took to open, which is at least one round trip. Every call gets this much more time. Default: 0. */
+  readonly delayMs?: number;
   close(): Promise<void>;
 }
 
@@ -98,9 +100,12 @@ export class GrpcConnection {
         finish(failure);
         stream.close(constants.NGHTTP2_CANCEL);
       };
-      const timer = setTimeout(() => {
-        cancel(this.notHttp2() ?? failed("no-answer", `etcd did not respond to ${method} in time`));
-      }, timeoutMs);
+      const timer = setTimeout(
+        () => {
+          cancel(this.notHttp2() ?? failed("no-answer", `etcd did not respond to ${method} in time`));
+        },
+        timeoutMs + (this.pipe.delayMs ?? 0),
+      );
       this.pending.add(finish);
       const headers: IncomingHttpHeaders = {};
       const chunks: Buffer[] = [];

@@ -6,13 +6,12 @@ import type { FailedAnswer } from "../../etcd/observation";
 import { explainPipeEnd, type PipeTarget, renderPipeScript } from "../../etcd/probe/tls-pipe";
 import { failed } from "../../etcd/probe/tool-output";
 import type { Channel, NodeShell } from "../node-shell";
-import { connectionSecondsMax } from "./client";
 import type { Pipe } from "./grpc";
 
 /** The endpoint may lead to another machine, whose listener cannot be seen from the node. So a refusal is checked again this often. */
 const refusalSecondsMax = 10;
-/** The time that the longest observation needs after the last moment at which it can start. */
-const observationSecondsMax = 60;
+/** The node ends a pipe after this time, or with its session. A caller that still needs it reconnects, with the current certificates. */
+const pipeSecondsMax = 24 * 3600;
 /** Limits what a faulty node may print in place of the script's next line. */
 const noiseCharactersMax = 64 * 1024;
 
@@ -31,18 +30,17 @@ export class NodePipes {
   constructor(
     private readonly shell: Pick<NodeShell, "openChannel">,
     private readonly target: PipeTarget,
-    /** The lifetime of a pipe. Default: long enough for the observations that share one connection. */
-    private readonly secondsMax?: number,
   ) {}
 
   /** While a member stays down, this starts no ssh and no openssl: the waiting script only reports that nothing new is listening. */
   async dial(timeoutSeconds: number): Promise<Pipe | FailedAnswer> {
     const kept = this.replaceWaiting(undefined);
     kept?.channel.input.write("check\n");
-    const script = kept ?? (await this.start(timeoutSeconds));
+    const script = kept ?? (await this.start());
     if ("kind" in script) return script;
     const { channel, marker } = script;
     const ended = channel.ended.then(({ stderr }) => explainPipeEnd(this.target, marker, stderr));
+    const startedAtMs = performance.now();
     const listeners = await readListeners(script, ended, scaleLimit(10, timeoutSeconds));
     if (typeof listeners !== "string" || this.isClosed) {
       await channel.close();
@@ -59,7 +57,8 @@ export class NodePipes {
     void ended.then((failure) => {
       if (failure.failure === "refused") this.refusal = { failure, listeners, atMs: performance.now() };
     });
-    return { input: channel.input, output: channel.output, ended, close: () => channel.close() };
+    const delayMs = performance.now() - startedAtMs;
+    return { input: channel.input, output: channel.output, ended, delayMs, close: () => channel.close() };
   }
 
   async close(): Promise<void> {
@@ -73,11 +72,9 @@ export class NodePipes {
     return former;
   }
 
-  private async start(timeoutSeconds: number): Promise<Waiting | FailedAnswer> {
+  private async start(): Promise<Waiting | FailedAnswer> {
     const marker = `@${randomBytes(16).toString("hex")}`;
-    const secondsMax =
-      this.secondsMax ?? refusalSecondsMax + connectionSecondsMax + scaleLimit(observationSecondsMax, timeoutSeconds);
-    const channel = await this.shell.openChannel(renderPipeScript(this.target, marker, secondsMax), secondsMax);
+    const channel = await this.shell.openChannel(renderPipeScript(this.target, marker, pipeSecondsMax), pipeSecondsMax);
     return "kind" in channel ? failed("not-asked", channel.message) : { channel, marker };
   }
 }

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { scaleLimit } from "../../core/probe-timeout";
+import { secondsToRead } from "../../etcd/database-size";
 import type { MemberId } from "../../etcd/member-id";
 import {
   answered,
@@ -14,7 +15,7 @@ import {
 import { findSeveralResponders, withEarlierHash } from "../../etcd/probe/answers";
 import * as api from "../../etcd/probe/api-calls";
 import { failed } from "../../etcd/probe/tool-output";
-import { callSeconds, hashSeconds, secondHashWithinSeconds } from "../../etcd/probe-sections";
+import { callSeconds, hashSeconds } from "../../etcd/probe-sections";
 import { isAtLeast } from "../../etcd/version";
 import type { GrpcCalls } from "./grpc";
 import type { StoppedMembers } from "./stopped-members";
@@ -73,14 +74,18 @@ export class Queries {
     if (status.kind === "failed") return allFailed(status, withHash);
     // If the member has no leader, the wait for one is already over.
     const retryForMs = status.value.leaderId === undefined ? 0 : this.callMs;
-    const [members, alarms, read, keyCount, namespace, hash] = await Promise.all([
+    const readMs = secondsToRead(status.value.dbSizeBytes, this.timeoutSeconds) * 1000;
+    const others = Promise.all([
       this.members(status.value, retryForMs),
       this.askWithLeader(api.alarmListCall, retryForMs),
       this.askWithLeader(api.readCall, retryForMs),
       this.ask(api.keyCountCall),
       kubeSystemKey === undefined ? undefined : this.ask(api.kubeSystemCall(kubeSystemKey)),
-      withHash ? this.hash() : undefined,
     ]);
+    // etcd applies nothing while it hashes. Behind the hash of a large store, the other calls would time out.
+    if (readMs > 0) await others;
+    const hash = withHash ? await this.hash(status.value, readMs) : undefined;
+    const [members, alarms, read, keyCount, namespace] = await others;
     const shared = findSeveralResponders(this.responders);
     if (shared !== undefined) return allFailed(shared, withHash);
     const answers = { status, members, alarms, read, keyCount, ...(hash && { hash }) };
@@ -125,17 +130,19 @@ export class Queries {
       : this.ask(api.memberListCall);
   }
 
-  private async hash(): Promise<EtcdAnswer<EtcdHash>> {
+  /** `readMs` is the extra time for a large store, and 0 for a small one. */
+  private async hash(before: EtcdStatus, readMs: number): Promise<EtcdAnswer<EtcdHash>> {
     if (this.isQuorumLost)
       return failed("no-leader", "the hash was not read, because there is no quorum to compare it with");
-    const startedAtMs = performance.now();
-    const newest = await this.ask(api.hashCall(0), this.limitMs(hashSeconds));
-    // A slow first hash means that the store is large.
-    if (newest.kind === "failed" || performance.now() - startedAtMs >= this.limitMs(secondHashWithinSeconds))
-      return newest;
+    const timeoutMs = this.limitMs(hashSeconds) + readMs;
+    const newest = await this.ask(api.hashCall(0), timeoutMs);
+    if (newest.kind === "failed") return newest;
+    // Members that receive no writes are at the same revision, so a large store is not read again.
+    if (readMs > 0 && answered(await this.status())?.revision === before.revision) return newest;
     const revision = api.earlierRevision(newest.value);
     if (revision === undefined) return newest;
-    const earlier = await this.ask(api.hashCall(revision), this.limitMs(secondHashWithinSeconds + callSeconds));
+    const earlier = await this.ask(api.hashCall(revision), timeoutMs);
+    if (earlier.kind === "failed" && earlier.failure === "no-answer") return earlier;
     return { kind: "seen", value: withEarlierHash(newest.value, revision, answered(earlier)) };
   }
 

@@ -11,6 +11,7 @@ import type { Channel, SectionsAnswer, SectionsRequest } from "../node-shell";
 import { runToEnd, textOf } from "../run-process";
 import { type DataStreams, type RunScript, type ScriptRun, slowNode, unreachableNode } from "../script-run";
 import { logProbeSections } from "../verbose-nodes";
+import { withDatabaseTime } from "./database-time";
 import { type Account, type Launch, Launcher } from "./launcher";
 import { failedShell, refusedRun, sectionsOf, stepRunOf } from "./replies";
 import { RunLock } from "./run-lock";
@@ -80,7 +81,11 @@ export class SessionLink implements NodeLink {
     this.runLock = new RunLock(node, options.runId);
   }
 
-  async runSections(request: SectionsRequest, retries = 1): Promise<SectionsAnswer | UnreachableNode> {
+  runSections(request: SectionsRequest): Promise<SectionsAnswer | UnreachableNode> {
+    return withDatabaseTime(request, (sections) => this.askSections(sections));
+  }
+
+  private async askSections(request: SectionsRequest, retries = 1): Promise<SectionsAnswer | UnreachableNode> {
     this.timeoutSeconds = request.timeoutSeconds;
     const taken = await this.take();
     if ("failure" in taken) return taken.failure;
@@ -98,7 +103,7 @@ export class SessionLink implements NodeLink {
     // The node is only slow: if it were dead, ssh's keepalive would have closed the connection before this timeout.
     if (reply.isTimedOut) return slowNode(this.node, `the probe did not finish in ${secondsMax} s`);
     // A probe is read-only, so it can be repeated.
-    if (retries > 0 && reply.isTooMuch !== true) return this.runSections(request, retries - 1);
+    if (retries > 0 && reply.isTooMuch !== true) return this.askSections(request, retries - 1);
     return (await this.transport.explainLoss(reply)) ?? failedShell(this.node, reply);
   }
 

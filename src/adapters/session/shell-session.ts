@@ -31,6 +31,8 @@ export class ShellSession {
   private receivedBytes = 0;
   private tail = "";
   private answeredAtMs = Number.NEGATIVE_INFINITY;
+  /** How long the first request took, which includes several round trips. Every later request gets this much more time. */
+  private delayMs: number | undefined;
   private pending: { readonly lastLine: RegExp; readonly finish: (ending: Ending) => void } | undefined;
   private readonly heartbeat: NodeJS.Timeout;
 
@@ -61,7 +63,8 @@ export class ShellSession {
     const boundary = newBoundary();
     const request = renderRequest(commands, boundary, timeoutSeconds + this.silenceSeconds);
     const logAnswer = logExchange(() => `${this.node}: request of ${sizeText(request)}`);
-    const timer = setTimeout(() => this.end("timed-out"), timeoutSeconds * 1000);
+    const startedAtMs = performance.now();
+    const timer = setTimeout(() => this.end("timed-out"), timeoutSeconds * 1000 + (this.delayMs ?? 0));
     const ending = await new Promise<Ending>((finish) => {
       if (this.hasEnded) return finish("ended");
       this.pending = { lastLine: new RegExp(`@${boundary} done\\r?\\n`), finish };
@@ -74,6 +77,7 @@ export class ShellSession {
     logAnswer(() => `${this.node}: ${ending.replace("-", " ")}, ${sizeText(stdout)}`);
     if (ending === "answered") {
       this.answeredAtMs = performance.now();
+      this.delayMs ??= this.answeredAtMs - startedAtMs;
       return { boundary, isAnswered: true, stdout, stderr: "", exitCode: 0, isTimedOut: false };
     }
     await this.close();

@@ -2,6 +2,7 @@
 // unless a check shows that they have not changed. The data hashes are read for all members together, and only when they are needed.
 
 import type { Clock } from "../../core/clock";
+import { largestDatabaseBytes, secondsToRead } from "../../etcd/database-size";
 import { answered, type EtcdObservation } from "../../etcd/observation";
 import { dependsOnHashes, isHashSkipped } from "../../etcd/plan/assess/hash-need";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
@@ -11,6 +12,9 @@ import { type ChangeStep, type Step, sectionsNeededBy } from "../step";
 
 /** After this time, the voters' hashes are compared again. */
 const hashAgeMsMax = 60_000;
+
+/** etcd applies no writes while it hashes. So for a large database, the interval grows by this many times the time allowed for a hash. */
+const restFactor = 10;
 
 /** No cheap check shows whether these have changed. */
 const alwaysRead: readonly string[] = [...voteSections, "etcd-keys", "etcd-hash"];
@@ -33,6 +37,11 @@ function membersIn(observations: Observations): readonly { node: string; etcd: E
     const etcd = observation.kind === "observed" ? valueIn(observation.etcd) : undefined;
     return etcd === undefined ? [] : [{ node: observation.node, etcd }];
   });
+}
+
+/** Returns the size of the largest database, or 0 if none is known. */
+export function databaseBytesIn(observations: Observations): number {
+  return largestDatabaseBytes(membersIn(observations).map(({ etcd }) => etcd));
 }
 
 /** Returns a key for each member that votes. A replaced member gets another key. */
@@ -59,7 +68,7 @@ export class Freshness {
   private wasHashRequested = false;
   /** Node -> the key of its voter, for the voters that had equal hashes and have voted in every round since. */
   private equal = new Map<string, string>();
-  private hashedAtMs = Number.NEGATIVE_INFINITY;
+  private dueAtMs = Number.NEGATIVE_INFINITY;
 
   /** `isHashDue` is true if the next round requests the hashes. */
   constructor(
@@ -69,7 +78,7 @@ export class Freshness {
 
   /** Observes all nodes for one round. If the result shows that the hashes are needed, discards it and observes again with them. */
   async observe(observeAll: (sections: SectionRequests) => Promise<Observations>): Promise<Observations> {
-    const isOutdated = this.equal.size > 1 && this.clock.nowMs() - this.hashedAtMs > hashAgeMsMax;
+    const isOutdated = this.equal.size > 1 && this.clock.nowMs() > this.dueAtMs;
     this.wasHashRequested = this.isHashDue || isOutdated;
     if (!this.wasHashRequested) {
       const observations = await observeAll(roundSections(false));
@@ -91,7 +100,7 @@ export class Freshness {
     const areEqual = hashes?.isCompared === true && hashes.corrupt.length === 0 && !hashes.isUndecided;
     const compared = voters.filter(({ node }) => areEqual && quorum?.nodes.includes(node));
     this.equal = new Map(compared.map(({ node, key }) => [node, key]));
-    this.hashedAtMs = this.clock.nowMs();
+    this.dueAtMs = this.clock.nowMs() + hashAgeMsMax + restFactor * secondsToRead(databaseBytesIn(observations)) * 1000;
     this.isHashDue = (hashes !== undefined && !areEqual) || this.callsForHashes(observations);
   }
 

@@ -3,13 +3,11 @@
 import type { Clock } from "../../core/clock";
 import { isTimeoutCode } from "../../core/inconclusive-codes";
 import { defaultProbeTimeoutSeconds, retryFactorMax } from "../../core/probe-timeout";
+import { secondsToStart } from "../../etcd/database-size";
 import { isEtcdStep } from "../../etcd/steps";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ChangeStep } from "../step";
 import { waitOn } from "./transient-waits";
-
-/** A member that opens a large database may not respond for this long after it starts. */
-const startSecondsMax = 300;
 
 export interface Retry {
   readonly key: string;
@@ -24,6 +22,8 @@ export class ProbeRetries {
   private readonly exhausted = new Set<string>();
   /** Node -> the time at which this run started the node's etcd member, in milliseconds. */
   private readonly startedAtMs = new Map<string, number>();
+  /** The largest database that the run has seen. A node that times out reports no size. */
+  private databaseBytes = 0;
 
   constructor(
     private readonly declaredSeconds: number,
@@ -41,6 +41,10 @@ export class ProbeRetries {
     return isEtcdStep(step) && probeTimeoutSeconds > defaultProbeTimeoutSeconds
       ? { ...step, probeTimeoutSeconds }
       : step;
+  }
+
+  noteDatabase(bytes: number): void {
+    this.databaseBytes = Math.max(this.databaseBytes, bytes);
   }
 
   noteMemberStart(node: string): void {
@@ -78,7 +82,7 @@ export class ProbeRetries {
   private startingSeconds(node: string): number | undefined {
     const startedAtMs = this.startedAtMs.get(node) ?? Number.NEGATIVE_INFINITY;
     const seconds = Math.round((this.clock.nowMs() - startedAtMs) / 1000);
-    return seconds <= startSecondsMax ? seconds : undefined;
+    return seconds <= secondsToStart(this.databaseBytes) ? seconds : undefined;
   }
 }
 

@@ -20,6 +20,7 @@ import {
 import { ApiWait } from "./api-checks";
 import { changesEtcd, disturbsClients, waitForDependents } from "./dependents";
 import { FileWait } from "./file-wait";
+import { databaseBytesIn } from "./freshness";
 import { Joiners } from "./joiners";
 import type { ConvergeOptions } from "./options";
 import { ProbeRetries } from "./probe-retries";
@@ -96,6 +97,7 @@ export class Run {
   choose(plan: Plan, observations: readonly NodeObservation[]): Step | TransientWait | undefined {
     this.waits.end(this.options.clock.nowMs());
     this.passing.end(observations);
+    this.retries.noteDatabase(databaseBytesIn(observations));
     const retry = this.isCancelled() ? undefined : this.retries.escalate(plan);
     if (retry !== undefined) return { kind: "waiting-for-node", ...retry, isRetry: true };
     for (;;) {

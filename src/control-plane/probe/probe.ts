@@ -43,12 +43,14 @@ import { readInstallation, withEtcdServer } from "./installation";
 
 const cluesShape = observedNodeSchema.shape.clues.unwrap().shape;
 
-/** Sections that become unknown as a whole if one of their commands times out, because they cannot report a partial result. */
-const allOrNothing = [
-  "equipment",
-  installationSection,
-  ...(["service", "definition"] as const).map(etcdSectionName),
-  ...(["units", "kubelet", "servers"] as const).map(diagnosticSectionName),
+/** A section is unknown as a whole if one of its commands times out. These are the exceptions. */
+const partialSections = [
+  // They report what they could not read, or ask another source.
+  "containers",
+  "services",
+  // They only add evidence for a fault that another section shows.
+  etcdSectionName("log"),
+  ...(["network", "room", "cluster", "metrics"] as const).map(diagnosticSectionName),
 ];
 
 /** Parses the output of a declared node's probe. `boundary` must be the value that the script ran with. */
@@ -69,7 +71,7 @@ export function parseSections(
   cache = new ParseCache(),
   withFileSearch = false,
 ): ObservedNode {
-  const sections = requireComplete(printed, allOrNothing);
+  const sections = requireComplete(printed, partialSections);
   const declared = controlPlane.nodes[node];
   const pods = declared?.staticPods ?? {};
   const { shape } = observedNodeSchema;

@@ -5,6 +5,7 @@ import { limits } from "../../core/limits";
 import { journalTimeoutMarker, timeoutMarker } from "../../core/probe-output";
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
+import { smallDatabaseBytes } from "../../etcd/database-size";
 import type { EtcdInstallation } from "../../etcd/installation";
 import { etcdDataDirectories, etcdSections, etcdWalDirectory } from "../../etcd/probe/script";
 import { stagedFilePrefix } from "../../nodes/declaration";
@@ -67,6 +68,7 @@ export function probeSections(
     archiveDirectory: controlPlane.archiveDirectory,
     stagedFilePrefix,
     manifestBytesMax,
+    smallDatabaseBytes,
     patienceSeconds: scaleLimit(patienceSeconds, timeoutSeconds),
     timeoutMarker,
     connectTimeout: `${scaleLimit(2, timeoutSeconds)}s`,

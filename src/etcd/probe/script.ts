@@ -7,6 +7,7 @@ import { renderTemplate } from "../../core/template";
 import { lacksEncryption } from "../../nodes/encryption";
 import { isEtcdPod } from "../../nodes/etcd/pod";
 import { containersIn } from "../../nodes/pod";
+import { smallDatabaseBytes } from "../database-size";
 import type { EtcdDeclaration } from "../declaration";
 import { dataDirectoryOf, walDirectoryOfPod } from "../declared-pod";
 import { walDirectoryOf } from "../directories";
@@ -42,6 +43,7 @@ export function etcdSections(controlPlane: EtcdControlPlane, node: string, timeo
     manifestDirectory: controlPlane.manifestDirectory,
     directories: etcdDataDirectories(controlPlane, node),
     separateWal: etcdWalDirectory(controlPlane, node) ?? "",
+    smallDatabaseBytes,
     isMember: member !== undefined,
     ...member,
   };

@@ -1,9 +1,10 @@
 // Promotes a learner, then compares its data hash with a peer's. The comparison comes second, because a learner cannot report a hash.
 // Runs on the node of that peer (`survivor`).
 
+import { secondsForDatabase, smallDatabaseBytes } from "../database-size";
 import { etcdctlCommand } from "../etcdctl-command";
 import { isSameId, type MemberId } from "../member-id";
-import { healthyVoters, type Planning, settingsOf } from "../planning";
+import { databaseBytes, healthyVoters, type Planning, settingsOf } from "../planning";
 import { withVote } from "../vote-count";
 import { memberData } from "../world/etcd-world";
 import { type Answer, type AskedMember, askCluster, changeEntry } from "../world/request";
@@ -21,12 +22,14 @@ export function promoteMember(planning: Planning, survivor: string, node: string
   );
   const voters = healthyVoters(planning, node).toSorted((a, b) => Number(b.isLeader) - Number(a.isLeader));
   const voterUrls = voters.map((voter) => settingsOf(planning, voter.node).clientUrl);
+  const bytes = databaseBytes(planning);
   // The new voter's hash is compared with the hash of the member on `survivor`.
   return {
     ...base,
     ...(voterUrls.length > 1 && { voterUrls }),
     memberId,
     promotedClientUrl: settingsOf(planning, node).clientUrl,
+    ...(bytes > smallDatabaseBytes && { databaseBytes: bytes }),
   };
 }
 
@@ -39,9 +42,18 @@ export const promotingMember: EtcdStepKind<
   needs: [],
   disturbs: disturbsSettings,
   describe: (step) => `promote ${step.subject} to voter and compare its data hash`,
-  variables: ({ probeTimeoutSeconds, memberId, at, promotedClientUrl, voterUrls = [at.clientUrl] }) => ({
+  variables: ({
+    probeTimeoutSeconds,
+    memberId,
+    at,
+    promotedClientUrl,
+    voterUrls = [at.clientUrl],
+    databaseBytes = 0,
+  }) => ({
     voters: voterUrls.map((url, turn) => ({ turn, words: etcdctlCommand(at.client, url, probeTimeoutSeconds) })),
     voterCount: voterUrls.length,
+    // The limit for each of three parts: the learner's catch-up, the wait for a common revision, and the hash.
+    waitSeconds: 60 + Math.ceil(secondsForDatabase(databaseBytes) / 3),
     // Without an ID, the step is only printed and never run. Show a placeholder for the ID that `member add` will print.
     memberId: memberId ?? "ID_FROM_MEMBER_ADD",
     promotedWords: etcdctlCommand(at.client, promotedClientUrl, probeTimeoutSeconds),
@@ -51,7 +63,7 @@ export const promotingMember: EtcdStepKind<
     expected:
       "`Member <id> promoted in cluster` (unless it is already a voter), then a confirmation that the hashes are equal.",
     verification: verifyEndpointStatus(step),
-    stop: "Stop if the hashes differ: the member's data does not match the cluster's.",
+    stop: "Stop if the hashes differ, or could not be compared: the member's data may not match the cluster's.",
   }),
   // The learner has just responded, so its vote can be counted.
   votesAfter: (votes, { subject }) => withVote({ ...votes, voters: votes.voters + 1 }, subject),

@@ -2,9 +2,9 @@
 
 import { disturbsNothing } from "../../core/disturbance";
 import { quoteWord } from "../../core/quote";
-import { diskSpaceForDatabase } from "../database-size";
+import { diskSpaceForDatabase, largestDatabaseBytes } from "../database-size";
 import { isSameId } from "../member-id";
-import { databaseBytesOn, fileToolOn, type Planning, settingsOf } from "../planning";
+import { etcdOf, fileToolOn, type Planning, settingsOf } from "../planning";
 import { addAndPruneSnapshots, freeBytesOnParentDisk } from "../world/disk-space";
 import { hasProcess, memberData } from "../world/etcd-world";
 import { contentSum, snapshotContent } from "../world/new-ids";
@@ -20,8 +20,8 @@ export function saveSnapshot(planning: Planning, node: string, fileName: string,
   return {
     ...stepOn("etcdSaveSnapshot", planning, node, "snapshot", reason),
     path: `${settingsOf(planning, node).snapshotDirectory}/${fileName}`,
-    // The snapshot has the same size as the database. 0 if the member has not started yet, and so has not reported a size.
-    databaseBytes: databaseBytesOn(planning, node) ?? 0,
+    // The snapshot has the same size as the database. 0 if the member has no database yet.
+    databaseBytes: largestDatabaseBytes([etcdOf(planning, node)]),
     fileTool: fileToolOn(planning, node),
     ...(isOfFiles ? { isOfFiles } : {}),
   };

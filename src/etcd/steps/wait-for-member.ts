@@ -2,21 +2,15 @@
 
 import { disturbsNothing } from "../../core/disturbance";
 import { noOutputExpected } from "../../core/step-kind";
-import { secondsForDatabase } from "../database-size";
-import { databaseBytes, type Planning } from "../planning";
+import { secondsToStart } from "../database-size";
+import { type Planning, timedDatabaseBytes } from "../planning";
 import { withVote } from "../vote-count";
 import { happened } from "../world/etcd-world";
 import { verifyEndpointStatus } from "./guidance";
 import { type EtcdStepKind, stepOn } from "./step-kind";
 
-/**
- * The base timeout, which is the same as for an API server. A joining member first receives the entire database, so `waitForMember`
- * adds time based on the database size.
- */
-const joinTimeoutSeconds = 300;
-
 export function waitForMember(planning: Planning, node: string, isVoter: boolean, reason: string) {
-  const timeoutSeconds = joinTimeoutSeconds + secondsForDatabase(databaseBytes(planning));
+  const timeoutSeconds = secondsToStart(timedDatabaseBytes(planning));
   const base = stepOn("etcdWaitForMember", planning, node, isVoter ? "voter" : "learner", reason);
   return { ...base, isVoter, timeoutSeconds };
 }

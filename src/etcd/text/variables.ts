@@ -3,8 +3,9 @@
 import { dirname } from "node:path";
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { parseUrl } from "../../core/url";
+import { smallDatabaseBytes } from "../database-size";
 import { etcdClientFlags } from "../etcdctl-command";
-import { callSeconds, hashSeconds, secondHashWithinSeconds } from "../probe-sections";
+import { callSeconds, hashSeconds } from "../probe-sections";
 import { podNameOf } from "../runners";
 import { jobScriptOf } from "../runners/monit";
 import { disableFileOf, fullUnitName, pauseFileOf } from "../runners/systemd";
@@ -24,7 +25,7 @@ export function etcdClientVariables(settings: EtcdMemberSettings, timeoutSeconds
     clientFlags: etcdClientFlags(client, clientTimeouts),
     fileCommand: client.fileCommand,
     hashSeconds: limit(hashSeconds),
-    secondHashWithinSeconds: limit(secondHashWithinSeconds),
+    smallDatabaseBytes,
   };
 }
 

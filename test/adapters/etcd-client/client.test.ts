@@ -1,8 +1,11 @@
 // Tests the etcd client against recorded responses of etcd 3.3 and 3.7. test/real/etcd/client-contract.test.ts uses real etcd.
 
 import { expect } from "chai";
+import { GrpcConnection } from "../../../src/adapters/etcd-client/grpc";
 import type { EtcdVotes } from "../../../src/adapters/etcd-client/queries";
+import { readMessage, writeField, writeMessage } from "../../../src/core/protobuf";
 import { answered, type EtcdAnswer } from "../../../src/etcd/observation";
+import { statusCall } from "../../../src/etcd/probe/api-calls";
 import { parseMemberSections } from "../../../src/etcd/probe/member";
 import { failed } from "../../../src/etcd/probe/tool-output";
 import recordings from "./recorded-calls.json";
@@ -56,6 +59,43 @@ describe("the etcd client", function () {
     expect(etcd.methods.splice(0)).not.to.include("Maintenance/HashKV");
     expect(outcomes(await etcd.client.votes(10))).to.equal("seen seen");
     expect([etcd.connectionCount, etcd.methods]).to.deep.equal([1, ["Maintenance/Status", "Cluster/MemberList"]]);
+  });
+
+  describe("with a large store", () => {
+    /** Appends `dbSize: 2^33` to each status. With `isWritten`, it also appends a header with another revision. */
+    function serveLarge(isWritten: boolean, onHash = replay): void {
+      etcd.handle = (request) => {
+        if (request.method !== "Maintenance/Status") return (request.method.endsWith("KV") ? onHash : replay)(request);
+        const status = readMessage(request.recorded, statusCall.response) as { header: Record<string, bigint> };
+        const { cluster_id = 0n, member_id = 0n } = status.header;
+        const header = writeMessage({ 1: cluster_id, 2: member_id, 3: isWritten ? etcd.methods.length : 1 });
+        respond(request, framed(Buffer.concat([request.recorded, writeField(1, header), writeField(3, 2 ** 33)])));
+      };
+    }
+    const hashCount = () => etcd.methods.filter((method) => method === "Maintenance/HashKV").length;
+
+    it("hashes once, after the calls that a hash would hold up", async () => {
+      serveLarge(false);
+      expect(outcomes(await etcd.client.answers(true, 10))).to.equal(`${seen} seen`);
+      expect([hashCount(), ...etcd.methods.slice(-2)]).to.deep.equal([1, "Maintenance/HashKV", "Maintenance/Status"]);
+    });
+
+    it("also reads a hash that its peers can match if the store receives writes", async () => {
+      serveLarge(true);
+      expect(answered((await etcd.client.answers(true, 10)).hash)).to.have.property("earlier");
+    });
+
+    it("reports no hash if that second one times out", async () => {
+      serveLarge(true, (request) => (hashCount() === 1 ? replay(request) : reject(request, 4, "deadline exceeded")));
+      expect((await etcd.client.answers(true, 10)).hash).to.include({ failure: "no-answer" });
+    });
+  });
+
+  it("gives each call the time that the pipe took to open, besides its own", async () => {
+    const connection = new GrpcConnection({ ...etcd.connect(), delayMs: 15_000 });
+    etcd.handle = (request) => setTimeout(() => replay(request), 5);
+    expect(await connection.call(statusCall.method, statusCall.request, 1, false)).to.be.instanceOf(Buffer);
+    await connection.close();
   });
 
   it("repeats the queries on a new connection if the old one has ended or stalled", async () => {

@@ -67,7 +67,7 @@ export class RecordedEtcd {
     return once(this.events, "closed");
   }
 
-  private connect(): Pipe {
+  connect(): Pipe {
     this.connectionCount += 1;
     const [input, output] = [new PassThrough(), new PassThrough()];
     const socket = new Duplex({

@@ -1,4 +1,5 @@
 import { expect } from "chai";
+import { timeoutMarker } from "../../../src/core/probe-output";
 import { containersOf } from "../../../src/nodes/observation";
 import { expectHolds } from "../../property/parameters";
 import { expectWording } from "../../wording";
@@ -205,6 +206,13 @@ describe("parseProbe on damaged output", () => {
     const forged = `@${"1".repeat(32)} end manifests 0 0\n@${"1".repeat(32)} done\n`;
     const text = intactOutput.toString("latin1").replace("\ndirectory declared", `\n${forged}directory declared`);
     expect(invented(parse(Buffer.from(text, "latin1")))).to.deep.equal([]);
+  });
+
+  it("does not take the output of a section for complete if one of its commands timed out", () => {
+    const frame = (name: string) =>
+      `\n@${boundary} begin ${name}\n\n@${boundary} stderr ${name}\n${timeoutMarker}\n\n@${boundary} end ${name} 0 0\n`;
+    const names = ["host", "manifests", "residue", "etcd-data"];
+    expect(parse(Buffer.from(names.map(frame).join(""))).timedOut).to.deep.equal(names);
   });
 
   it("reports a section that timed out, and the error of a section that failed", () => {

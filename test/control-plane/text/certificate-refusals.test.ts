@@ -109,6 +109,15 @@ describe("the certificate steps", () => {
       const script = renderPkiStep({ kind: "collectPki", ...base, paths: [node.path("none")], excluded: [] });
       expect(node.run(script)).to.include({ status: 66, stdout: "" });
     });
+
+    it("prints no archive if systemd does not list a unit's files in time [guard: collect-pki-incomplete-list]", () => {
+      node.write("bin/systemctl", "#!/bin/sh\nexit 124\n");
+      const none = { files: [], declared: [], required: [], mounts: [], unwanted: [] };
+      const references = { manifestDirectory: node.path("none"), units: ["etcd"], ...none };
+      const step = { kind: "collectPki", ...base, paths: [node.path("bin")], excluded: [], references } as const;
+      const setup = `chmod +x bin/systemctl; PATH=${node.path("bin")}:$PATH`;
+      expect(node.run(renderPkiStep(step), { setup })).to.include({ status: 75, stdout: "" });
+    });
   });
 
   describe("deliverPki", () => {

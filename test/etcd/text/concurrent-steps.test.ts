@@ -31,28 +31,81 @@ for (const shell of ["dash", "bash"])
       return spawnSync(shell, ["-c", `${clock}\n${text}`], { encoding: "utf8" });
     }
 
-    const promote = (own: string, promoted: string) =>
-      run(
-        { kind: "etcdPromoteMember", memberId: id(1), promotedClientUrl: "https://promoted:2379" },
-        `case "$*" in *//promoted*) ${promoted} ;; *hashkv*) ${own} ;; esac`,
+    /** What a member does for `endpoint status`, and for `endpoint hashkv --rev $rev`. */
+    interface Member {
+      readonly status?: string;
+      readonly hash: string;
+    }
+    const status = (revision: number | string, isLearner = false) =>
+      `echo '"Revision" :' ${revision}; echo '"IsLearner" : ${isLearner}'`;
+    const hash = (value: number | string, compacted = -1) =>
+      `echo '[{"HashKV":{"header":{"revision":'$((rev ? $$ : 7))'},"hash":'${value}',"compact_revision":${compacted}}}]'`;
+    const fails = (message: string) => `echo 'Error: ${message}' >&2; exit 1`;
+    const timesOut = fails("context deadline exceeded");
+    /** A hash that takes this long. Without a flag, etcdctl gives up after 5 s. */
+    const slowHash = (seconds: number) =>
+      `limit=$(echo "$*" | sed -n 's/.*--command-timeout=\\([0-9]*\\)s.*/\\1/p'); [ "\${limit:-5}" -ge ${seconds} ] || { ${timesOut}; }; ${hash(11)}`;
+
+    /** Promotes a learner. `scans` has the requested revision of each hash, sorted by member. */
+    function promote(own: Member, promoted: Member, more = {}) {
+      const log = join(directory, "scans");
+      writeFileSync(log, "");
+      const answer = (name: string, member: Member) =>
+        `case "$*" in *status*) ${member.status ?? status(7)} ;; *hashkv*) echo "${name} $rev" >>${log}; ${member.hash} ;; esac`;
+      const result = run(
+        { kind: "etcdPromoteMember", memberId: id(1), promotedClientUrl: "https://promoted:2379", ...more },
+        `rev=$(echo "$*" | sed -n 's/.*--rev \\([0-9]*\\).*/\\1/p')
+case "$*" in *//promoted*) ${answer("new", promoted)} ;; *) ${answer("own", own)} ;; esac`,
+        60,
       );
-    const hash = (revision: number, value: number) =>
-      `echo '[{"HashKV":{"header":{"revision":${revision}},"hash":${value},"compact_revision":-1}}]'`;
+      return { ...result, scans: readFileSync(log, "utf8").split("\n").filter(Boolean).sort() };
+    }
 
     it("compare the hashes of both members at one revision [guard: promoted-voter-has-other-hash]", () => {
-      expect(promote(hash(7, 11), hash(7, 11))).to.include({ status: 0, stdout: "equal hashes at revision 7\n" });
-      const { status, stderr } = promote(hash(7, 11), hash(7, 12));
+      const equal = promote({ hash: hash(11) }, { hash: hash(11) });
+      expect(equal).to.include({ status: 0, stdout: "equal hashes at revision 7\n" });
+      const { status, stderr } = promote({ hash: hash(11) }, { hash: hash(12) });
       expect(status).to.equal(1);
       expect(stderr).to.contain("7 -1 11, 7 -1 12");
     });
 
-    it("do not report equal hashes if only one member responds, or at different revisions", () => {
-      for (const [own, promoted] of [
-        [hash(7, 11), "exit 1"],
-        ["exit 1", hash(7, 11)],
-        [hash(7, 11), hash(8, 11)],
-      ] as const)
-        expect(promote(own, promoted).stdout).to.match(/^could not compare/);
+    it("hash each member once if a hash is slow, and allow more time for a larger database", () => {
+      for (const [seconds, more] of [
+        [6, {}],
+        [600, { databaseBytes: 8e9 }],
+      ] as const) {
+        const result = promote({ hash: slowHash(seconds) }, { hash: slowHash(seconds) }, more);
+        expect(result).to.deep.include({ status: 0, scans: ["new 7", "own 7"] });
+      }
+    });
+
+    it("hash each member once while clients write, after the new one has become a voter and caught up", () => {
+      const polls = `echo >>${directory}/polls; n=$(wc -l <${directory}/polls)`;
+      const promoted = `${polls}; if [ $n = 1 ]; then ${status(1, true)}; else ${status("$((n * 30))")}; fi`;
+      const result = promote({ status: status(100), hash: hash("$rev") }, { status: promoted, hash: hash("$rev") });
+      expect(result).to.deep.include({ status: 0, scans: ["new 100", "own 100"] });
+      expect(readFileSync(join(directory, "polls"), "utf8")).to.have.length(4);
+    });
+
+    it("hash the newest revision if it is the one of the last compaction", () => {
+      const compacted = fails("etcdserver: mvcc: required revision has been compacted");
+      const member = { hash: `[ $rev = 0 ] || { ${compacted}; }; ${hash(11, 7)}` };
+      expect(promote(member, member)).to.include({ status: 0, stdout: "equal hashes at revision 7\n" });
+    });
+
+    it("fail if the hashes could not be compared [guard: promoted-voter-not-compared]", () => {
+      const sound = { hash: hash(11) };
+      for (const [own, promoted, scanCount] of [
+        [sound, { hash: timesOut }, 2],
+        [{ hash: timesOut }, { hash: timesOut }, 2],
+        [{ hash: "exit 1" }, { hash: "exit 1" }, 6],
+        [sound, { hash: hash(11, 5) }, 6],
+        [sound, { ...sound, status: status(6) }, 0],
+      ] as const) {
+        const { status, stderr, scans } = promote(own, promoted);
+        expect([status, scans.length], stderr).to.deep.equal([1, scanCount]);
+        expect(stderr).to.contain("could not be compared");
+      }
     });
 
     it("retry until both the attempts and the time are used up, and report the last error", () => {

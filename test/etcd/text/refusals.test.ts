@@ -261,6 +261,16 @@ describe("the refusals of the etcd scripts", () => {
       expectRefusal([etcdRuns, text], "etcd is still running", { exitCode: 1 });
     });
 
+    it("does not report a restart while the old etcd is still running [guard: etcd-runs-after-restart]", () => {
+      const start = { kind: "etcdStartMember", ...membership, manifest: { kind: "Pod" } };
+      const step = { ...start, place: { ...place(), fileName: "etcd.yaml" }, isReload: true };
+      const text = `chown() { :; }\n${render(step, { runner: { kind: "static-pod" } })}`;
+      expect(run(text).status).to.equal(0);
+      const hangs = "timeout() { return 124; }";
+      expectRefusal([etcdRuns, hangs, text], "etcd is still running", { exitCode: 1, kept: "manifests" });
+      expect(readdirSync(inRoot("paused"))).to.deep.equal([]);
+    });
+
     it("fail if monit could start etcd again [guard: etcd-not-stopped-by-monit]", () => {
       expectRefusal([render(stop)], "monit does not report", { exitCode: 1 });
     });

@@ -67,7 +67,7 @@ for (const minor of ["3.3", "3.4", "3.5", "3.6"] as const) {
   });
 }
 
-function observeHash(lab: LoopbackCluster, tries = 5): EtcdHash {
+function observeHash(lab: LoopbackCluster): EtcdHash {
   const { dataDirectory, clientUrl, peerUrl } = lab.member("cp-0");
   const settings = resolveMember(
     etcdDeclarationSchema.parse({
@@ -80,10 +80,8 @@ function observeHash(lab: LoopbackCluster, tries = 5): EtcdHash {
   );
   if (settings === undefined) throw new Error("no member");
   const script = renderTemplate("etcd/probe/hash", etcdClientVariables(settings));
-  const began = Date.now();
   const stdout = execFileSync("sh", ["-c", script], { encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
   const hash = answered(parseHash({ stdout, stderr: "", exitCode: 0, timedOut: false }));
   if (hash === undefined) throw new Error(`no hash in ${stdout}`);
-  // The section skips the second hash if the first took three seconds, which can happen on a busy machine.
-  return hash.earlier === undefined && tries > 1 && Date.now() - began > 2_000 ? observeHash(lab, tries - 1) : hash;
+  return hash;
 }

@@ -10,6 +10,7 @@ import { type Finding, fault, note } from "../../../core/finding";
 import { textAt } from "../../../core/json";
 import { lastError } from "../../../core/last-error";
 import { minorText, parseVersion } from "../../../core/version";
+import { secondsToStart } from "../../../etcd/database-size";
 import { openSnapshot } from "../../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../../etcd-data/users";
 import { containersIn } from "../../../nodes/pod";
@@ -59,7 +60,6 @@ interface Outcome<Proof> {
   readonly findings: readonly Finding[];
 }
 
-const startTimeoutMs = 300_000;
 const pollIntervalMs = 200;
 
 /** @throws RecoveryError if this machine cannot run the restore. A problem of the backup is a finding. */
@@ -105,8 +105,12 @@ function versionNotes(id: string, name: string, used: string, original: string |
 }
 
 /** Polls a server until it answers with 200. Returns the last answer if the server exits or takes too long. */
-async function untilServing(server: SandboxProcess, probe: () => Promise<Answer>): Promise<Answer> {
-  const deadlineMs = performance.now() + startTimeoutMs;
+async function untilServing(
+  scratch: ScratchRestore,
+  server: SandboxProcess,
+  probe: () => Promise<Answer>,
+): Promise<Answer> {
+  const deadlineMs = performance.now() + secondsToStart(statSync(scratch.snapshotFile).size) * 1000;
   for (;;) {
     const answer = await probe();
     if (answer.status === 200 || !server.isRunning() || performance.now() > deadlineMs) return answer;
@@ -149,7 +153,7 @@ async function restoreEtcd(
   if ((await restorer.exited) !== "0")
     return { findings: [...findings, failure(scratch, "`snapshot restore` rejected the snapshot", restorer)] };
   const etcd = sandbox.start("etcd", path, etcdFlags(statSync(snapshotFile).size));
-  const answer = await untilServing(etcd, () => countEtcdKeys(sandbox, record.revision));
+  const answer = await untilServing(scratch, etcd, () => countEtcdKeys(sandbox, record.revision));
   if (answer.status !== 200)
     return { findings: [...findings, failure(scratch, "etcd did not start on the restored data", etcd)] };
   const keys = Number(textAt(answer.json, "count") ?? 0);
@@ -180,7 +184,7 @@ async function serveObjects(
   onProgress(`start a scratch kube-apiserver ${version}`);
   const server = sandbox.start("kube-apiserver", path, prepareApiServer(directory, files, token));
   // The informers never sync if one object is unreadable. The lists below name its type instead.
-  const ready = await untilServing(server, () => get("/readyz?exclude=informer-sync"));
+  const ready = await untilServing(scratch, server, () => get("/readyz?exclude=informer-sync"));
   if (ready.status !== 200) {
     const failedChecks = server.isRunning() ? ready.body.match(/^\[-\].*/gm)?.join("; ") : undefined;
     return { findings: [...findings, failure(scratch, "kube-apiserver did not become ready", server, failedChecks)] };
