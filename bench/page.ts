@@ -1,9 +1,11 @@
 // `npm run bench:page -- FILE...`: writes the results and charts of docs/performance.md from the output of
 // `npm run bench -- --json`. If several files contain the same benchmark, the last file wins.
+// `npm run bench:page -- --only FILE...` replaces only the results of the benchmarks in these files, and leaves the charts as they are.
 
 import { ok } from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import * as echarts from "echarts";
 import { type BenchReport, type BenchResult, type Curve, type Figure, figureRows, type Table } from "./figure";
 
@@ -19,6 +21,10 @@ const descriptions: Readonly<Record<string, string>> = {
     "A drift check of 30 real hosts, each with its own sshd, systemd and containerd. Both sides check two services, two files, the manifests and etcd's directory.",
   member:
     "One of three PKS masters has lost its etcd data, and its member is replaced. The script runs the same commands without checks.",
+  "member-large":
+    "The same replacement with a database of 8 GB, in 80,000 values of 100 kB. The three masters share one real disk. Both sides save and verify a snapshot. Quorate also computes its checksum, and compares the members' data hashes.",
+  "member-distant":
+    "The same replacement with a small database. Both sides reach the masters through a TCP relay that adds 150 ms to each round trip. The links between the masters have no delay.",
   kubespray:
     "An etcd-only host of a cluster that kubespray set up has lost its data, and its member is replaced. The baseline downloads nothing, and its time leaves out Quorate's preflight and preparation.",
   quorum:
@@ -52,12 +58,13 @@ function figureTable(figures: readonly Figure[]): string {
   return markdownTable(figureRows(figures).map((row) => row.slice(0, -2)));
 }
 
-function section({ name, figures, tables, skipped, error }: BenchResult): readonly string[] {
+function section({ name, figures, tables, skipped, error }: BenchResult, measured?: string): readonly string[] {
   const description = descriptions[name];
   const others = figures.filter(({ isHeadline }) => !isHeadline);
   return [
     `### ${name}`,
     ...(description === undefined ? [] : [description]),
+    ...(measured === undefined ? [] : [measured]),
     ...(others.length === 0 ? [] : [figureTable(others)]),
     ...tables.filter(({ isProfile }) => !isProfile).flatMap(({ title, rows }) => [`${title}:`, markdownTable(rows)]),
     ...skipped.map((reason) => `Skipped: ${reason}.`),
@@ -99,7 +106,22 @@ function drawCurves(curves: readonly Curve[]): string {
   return `${svg}\n`;
 }
 
-const reports = process.argv.slice(2).map((file) => JSON.parse(readFileSync(file, "utf8")) as BenchReport);
+/** Returns the page with one benchmark's section and headline rows replaced. A new section goes after the one that its name starts with. */
+function withResult(text: string, result: BenchResult, measured: string): string {
+  const [head = "", ...sections] = text.split(/^(?=### )/m);
+  const rows = figureTable(result.figures.filter(({ isHeadline }) => isHeadline)).split("\n");
+  const nameOf = (row: string) => /^\| (.+?) \|/.exec(row)?.[1];
+  const headline = head.split("\n").map((line) => rows.find((row) => nameOf(row) === nameOf(line)) ?? line);
+  const indexOf = (name: string | undefined) => sections.findIndex((old) => old.startsWith(`### ${name}\n`));
+  const own = indexOf(result.name);
+  const fresh = `${section(result, measured).join("\n\n")}\n\n`;
+  if (own >= 0) sections[own] = fresh;
+  else sections.splice(indexOf(result.name.split("-")[0]) + 1, 0, fresh);
+  return headline.join("\n") + sections.join("");
+}
+
+const { values, positionals } = parseArgs({ options: { only: { type: "boolean" } }, allowPositionals: true });
+const reports = positionals.map((file) => JSON.parse(readFileSync(file, "utf8")) as BenchReport);
 const last = reports.at(-1);
 ok(last, "no results file given: create one with `npm run --silent bench -- --json > FILE`");
 ok(
@@ -110,13 +132,23 @@ const all = [
   ...new Map(reports.flatMap(({ benchmarks }) => benchmarks).map((result) => [result.name, result])).values(),
 ];
 const versions = [...new Set(all.flatMap((result) => Object.entries(result.versions).map((pair) => pair.join(" "))))];
-const parts = [
-  `${readFileSync(page, "utf8").split(mark)[0]}${mark}`,
-  `Measured on ${[...new Set(reports.map(({ date }) => date))].sort().join(" and ")}: ${[last.machine, ...versions].join(", ")}.`,
-  figureTable(all.flatMap(({ figures }) => figures.filter(({ isHeadline }) => isHeadline))),
-  ...all.flatMap(section),
-  "### Scaling",
-  "![Charts of time by number of resources, hosts, plan steps and nodes](performance.svg)",
-];
-writeFileSync(page, `${parts.join("\n\n")}\n`);
-writeFileSync(page.replace(/md$/, "svg"), drawCurves(all.flatMap(({ curves }) => curves)));
+const dates = [...new Set(reports.map(({ date }) => date))].sort();
+const measured = `Measured on ${dates.join(" and ")}: ${[last.machine, ...versions].join(", ")}.`;
+const before = readFileSync(page, "utf8");
+if (values.only === true) {
+  writeFileSync(
+    page,
+    all.reduce((text, result) => withResult(text, result, measured), before),
+  );
+} else {
+  const parts = [
+    `${before.split(mark)[0]}${mark}`,
+    measured,
+    figureTable(all.flatMap(({ figures }) => figures.filter(({ isHeadline }) => isHeadline))),
+    ...all.flatMap((result) => section(result)),
+    "### Scaling",
+    "![Charts of time by number of resources, hosts, plan steps and nodes](performance.svg)",
+  ];
+  writeFileSync(page, `${parts.join("\n\n")}\n`);
+  writeFileSync(page.replace(/md$/, "svg"), drawCurves(all.flatMap(({ curves }) => curves)));
+}

@@ -18,7 +18,7 @@ import { foundation } from "./targets/foundation";
 import { inventory } from "./targets/inventory";
 import { kubespray } from "./targets/kubespray";
 import { listing } from "./targets/listing";
-import { member } from "./targets/member";
+import { distantMember, largeMember, member } from "./targets/member";
 import { nodeCpu } from "./targets/node-cpu";
 import { pod } from "./targets/pod";
 import { preview } from "./targets/preview";
@@ -27,6 +27,8 @@ import { rehearsal } from "./targets/rehearsal";
 
 const benchmarks = {
   member,
+  "member-large": largeMember,
+  "member-distant": distantMember,
   quorum,
   kubespray,
   pod,
@@ -46,6 +48,7 @@ const benchmarks = {
 /** Benchmarks that are sensitive to noise run this many times as often as the others. */
 const repeats: Readonly<Record<string, number>> = {
   member: 5,
+  "member-distant": 5,
   database: 3,
   drift: 3,
   listing: 3,
