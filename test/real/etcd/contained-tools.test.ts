@@ -109,6 +109,7 @@ describe("a node whose only etcdctl is in etcd's image", function () {
         ...etcdRunnerVariables(at),
         archiveDirectory: at.archiveDirectory,
         manifestDirectory: root,
+        pausedManifest: join(root, "moved-away.yaml"),
         directories: [data],
         isMember: true,
         mayLoseEncryption: false,
