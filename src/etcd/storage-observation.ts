@@ -65,6 +65,10 @@ export const storageFields = {
     .array(z.string())
     .optional()
     .describe("Other paths in a stopped member's definition that hold no etcd data. Any other path is unknown."),
+  unmountedPaths: z
+    .array(z.string())
+    .optional()
+    .describe("Other paths in a stopped member's definition that belong on a disk that is not mounted."),
   lockedOutUserId: z.number().int().optional().describe("etcd's user, if it cannot use the data because root owns it."),
   ownerObstacle: z.string().optional().describe("Why restored data cannot be given to the declared owner."),
 };

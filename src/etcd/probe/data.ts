@@ -110,6 +110,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
       others: parseOtherData(records, identity),
       emptyPaths: textsAt("no-data").length === 0 ? undefined : [...textsAt("no-data")],
+      unmountedPaths: textsAt("unmounted-data").length === 0 ? undefined : [...textsAt("unmounted-data")],
       identity,
       // Absent when the tool could not read the database.
       offline,

@@ -4,10 +4,14 @@ import { expect } from "chai";
 import { consentsOf } from "../../../src/control-plane/plan/consents";
 import { gateThen } from "../../../src/control-plane/plan/holds/apply";
 import { Planner, planOnce } from "../../../src/control-plane/plan/planner";
+import { isWait } from "../../../src/control-plane/step";
 import { mapValues } from "../../../src/core/json";
+import { parseMemberData } from "../../../src/etcd/probe/data";
 import { resolveMember } from "../../../src/etcd/settings";
 import { observeNode } from "../../../src/simulator";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
+import { toolOutput } from "../../etcd/probe/tool-output";
+import { sectionLine } from "../../readers/probe-text";
 import { expectWording } from "../../wording";
 import { FileCluster, stepName } from "../converge/file-cluster";
 
@@ -189,6 +193,19 @@ describe("etcd's data that was moved without a capture", function () {
         "cp-0 etcdStartMember cp-0",
       ]);
     });
+
+  it("is not started while its disk is not mounted [guard: boot-on-unmounted-disk]", async () => {
+    const cluster = await stoppedAfterMove(1, false);
+    const observations = observe(cluster);
+    const { unmountedPaths } = parseMemberData(toolOutput(sectionLine("unmounted-data", "/data/etcd")));
+    const { value } = observations[0].etcd;
+    const etcd = { kind: "seen", value: { ...value, data: { ...value.data, others: undefined, unmountedPaths } } };
+    const history = { ...cluster.recorded, backups: [] };
+    const { controlPlane } = cluster;
+    const { steps, blockers } = planOnce({ controlPlane, history, observations: [{ ...observations[0], etcd }] });
+    expect(steps.filter((step) => !isWait(step))).to.deep.equal([]);
+    expectWording(blockers.flatMap(({ message, nextStep }) => [message, nextStep]));
+  });
 
   it("is given up with consent", async () => {
     const { steps, accepted } = accept(await stoppedAfterMove(1, false)).preview();

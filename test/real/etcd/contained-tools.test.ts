@@ -114,7 +114,6 @@ describe("a node whose only etcdctl is in etcd's image", function () {
         isMember: true,
         mayLoseEncryption: false,
         declaredImages: [],
-        pausedManifest: "",
       }),
     );
   const apply = (step: object) =>

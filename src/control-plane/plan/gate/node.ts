@@ -1,10 +1,11 @@
 // Passes one node's steps through the gate as soon as they are proposed, so that the rest of the plan does not count on a refused step.
 
+import { advice, quorate } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import type { Disturbance } from "../../../core/disturbance";
 import { gate } from "../../../core/gate";
 import { withoutUnitSuffix } from "../../../nodes/files/readers";
-import type { ObservedNode } from "../../../nodes/observation";
+import { type ObservedNode, valueIn } from "../../../nodes/observation";
 import type { NodeStep } from "../../../nodes/steps";
 import { disturbancesOf, isTakeBack, type Step, stepKind } from "../../step";
 import { mayBootMember } from "../boot/condition";
@@ -27,7 +28,10 @@ export interface NodeHazardFacts {
 
 // guard: node-gate
 export function holdNodeRisks(steps: readonly NodeStep[], facts: NodeHazardFacts): Hold {
-  const ofMember = (step: NodeStep): Hazards => memberStopHazards(step, facts.observation, facts.guard);
+  const ofMember = (step: NodeStep): Hazards => [
+    ...memberStopHazards(step, facts.observation, facts.guard),
+    ...unmountedDataHazards(step, facts),
+  ];
   const isUnsafe = (step: NodeStep): boolean => disturbancesOf(step).some((own) => isUnsafeStart(own, step, facts));
   const hazardsOf = (step: NodeStep): Hazards => (isUnsafe(step) ? alreadyReported : ofMember(step));
   const verdict = gate(
@@ -53,6 +57,19 @@ function isUnsafeStart({ kind, subject }: Disturbance, step: NodeStep, facts: No
   // guard: restart-before-files
   if (kind === "process" && !isTakeBack(step) && facts.keptRunning.includes(withoutUnitSuffix(subject))) return true;
   return false;
+}
+
+/** A pause would not help: only the member's definition shows that the declared directory is outdated. */
+// guard: boot-on-unmounted-disk
+function unmountedDataHazards(step: NodeStep, { observation, guard }: NodeHazardFacts): Hazards {
+  const etcd = valueIn(observation.etcd);
+  const directory = etcd?.settings?.configured?.dataDirectory;
+  const path = etcd?.data.unmountedPaths?.find((named) => `${directory}/`.startsWith(`${named}/`));
+  if (path === undefined || !mayBootMember(step, guard?.etcd.runner)) return [];
+  const { node } = observation;
+  const message = `refusing to start etcd on ${node} because it could bootstrap a new, empty cluster: ${path} belongs on a disk that is not mounted`;
+  const nextStep = advice`mount that disk, or remove it from /etc/fstab if it is gone; then run ${quorate("up")}`;
+  return [{ refusal: { reason: "etcd-data-unknown", where: node, message, nextStep } }];
 }
 
 /** Checks whether the step waits for a pod or service that the other step starts. */
