@@ -44,7 +44,7 @@ export async function searchFiles(
       const further = importsOf(found, observed.files).filter(
         ({ path, role }) => isDeclarable(path) && !found.some((file) => file.path === path && file.role === role),
       );
-      if (further.length === 0) return seen({ ...observed, search: { found, hostNames } });
+      if (further.length === 0) return seen({ ...observed, search: { ...search, found, hostNames } });
       found.push(...further);
     }
     throw new Error(`imports are nested more than ${importDepthMax} levels deep`);

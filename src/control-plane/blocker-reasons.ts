@@ -92,9 +92,11 @@ export const controlPlaneReasons = {
   },
   "file-not-restorable": {
     meaning:
-      "A packaged file is missing, or a program was altered or cannot be executed. Quorate installs no packages.",
-    cause: "A package was removed, or its upgrade was interrupted or moved the file.",
-    act: "Reinstall the package. If the file is no longer needed, run `quorate capture --update`.",
+      "A file of which the project has no copy is missing, or a program was altered or cannot be executed. Quorate installs no packages.",
+    cause:
+      "A package was removed, or its upgrade was interrupted or moved the file. Or a file that a declared pod or setting names was deleted.",
+    act: "Reinstall the package, or put the file back. If it is no longer needed, remove the setting that names it, or run `quorate capture --update`.",
+    avoid: "Do not restart the file's reader or reboot the node before that. The reader may not start again.",
   },
   "etcd-data-empty": {
     meaning: "Quorate skips the steps that would start etcd, because the member's data is gone.",

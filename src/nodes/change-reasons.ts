@@ -38,6 +38,13 @@ export const changeReasons = {
     avoid:
       "Do not copy the old file back by hand. A flag or setting that the new version has dropped stops it from starting.",
   },
+  "file-has-other-writer": {
+    meaning:
+      "A file works, differs from the declaration, and is also written by another program. It is not reverted; other repairs continue. As a note, it says that a repair may not last.",
+    cause:
+      "An `ExecStartPre` command, a unit that runs at boot, cloud-init or a configuration management tool writes the file.",
+    act: "Run `quorate capture --update` to keep the live file, and to record a writer that runs before the file's readers start. Otherwise change what that program writes, or add the file to `ignore` in index.yaml.",
+  },
   "rollback-needs-consent": {
     meaning:
       "The declaration has changed since the last `up`. Applying it would downgrade a component, or remove a flag that is unsafe to remove.",

@@ -150,10 +150,8 @@ const etcdDataSchema = z.object({
     ),
 });
 
-const residueSchema = z.discriminatedUnion("kind", [
-  z.object({ kind: z.literal("empty-directory"), path: z.string() }),
-  z.object({ kind: z.literal("staged-file"), path: z.string() }),
-]);
+const leftoverKinds = ["empty-directory", "staged-file", "missing-input"] as const;
+const residueSchema = z.object({ kind: z.enum(leftoverKinds), path: z.string() });
 
 const cluesSchema = z.object({
   units: section(diagnosticSchemas.units),

@@ -122,6 +122,7 @@ const nodeSchema = z.object({
   staged: z.record(z.string(), fileSchema).describe("By path."),
   archive: z.record(z.string(), fileSchema).describe("By path."),
   files: z.record(z.string(), pathSchema).describe("All other relevant files and directories, by path."),
+  missingInputs: z.array(z.string()).optional().describe("The undeclared files that are named, and are gone."),
   disk: diskSchema.optional().describe("Absent if the content of files is not simulated."),
   contents: z.record(z.string(), z.string()).optional().describe("Base64 contents of transferable files, by path."),
   certificates: certificatesSchema.optional().describe("Absent if certificates are not simulated."),

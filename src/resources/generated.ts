@@ -726,6 +726,8 @@ export interface ConfigurationFileArgs {
   readonly content?: pulumi.Input<string>;
   /** The file must not exist. A `*` in its name matches every file that is not declared. Default: false. */
   readonly absent?: pulumi.Input<boolean>;
+  /** The program that rewrites the file before its readers start. Valid content that they run with is then no drift. Default: none. */
+  readonly writtenBy?: pulumi.Input<string>;
   /** The services that read the file. Default: none. */
   readonly services?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The static pods that read the file. Default: none. */
@@ -736,6 +738,8 @@ export interface ConfigurationFileArgs {
   readonly owner?: pulumi.Input<string>;
   /** Four octal digits. Default: not compared. */
   readonly mode?: pulumi.Input<string>;
+  /** The SELinux type, or `default` for the policy's. Default: the policy's, unless the live one may be deliberate. */
+  readonly label?: pulumi.Input<string>;
 }
 
 /** Key material. `up` restores a lost file from a copy that matches. */
@@ -761,6 +765,8 @@ export interface KeyFileArgs {
   readonly owner?: pulumi.Input<string>;
   /** Four octal digits. Default: not compared. */
   readonly mode?: pulumi.Input<string>;
+  /** The SELinux type, or `default` for the policy's. Default: the policy's, unless the live one may be deliberate. */
+  readonly label?: pulumi.Input<string>;
 }
 
 /** A certificate or kubeconfig. `up` issues it again from the recorded CA. */
@@ -798,6 +804,8 @@ export interface IssuedFileArgs {
   readonly owner?: pulumi.Input<string>;
   /** Four octal digits. Default: not compared. */
   readonly mode?: pulumi.Input<string>;
+  /** The SELinux type, or `default` for the policy's. Default: the policy's, unless the live one may be deliberate. */
+  readonly label?: pulumi.Input<string>;
 }
 
 /** A program or vendor unit. `up` restores only its mode. */
@@ -815,6 +823,8 @@ export interface PackagedFileArgs {
   readonly owner?: pulumi.Input<string>;
   /** Four octal digits. Default: not compared. */
   readonly mode?: pulumi.Input<string>;
+  /** The SELinux type, or `default` for the policy's. Default: the policy's, unless the live one may be deliberate. */
+  readonly label?: pulumi.Input<string>;
 }
 
 /** A hosts file. `up` restores these entries, and keeps all others. */

@@ -4,12 +4,14 @@ import { readFileSync } from "node:fs";
 import { expect } from "chai";
 import { searchFiles } from "../../src/adapters/file-search";
 import { discoverFiles, skippedFiles } from "../../src/control-plane/discover/files";
+import { listLeftOutFiles } from "../../src/control-plane/discover/left-out-files";
 import { filesSchema } from "../../src/nodes/files/declaration";
 import { sha256Of } from "../../src/nodes/files/record";
 import { seen, unknown, valueIn } from "../../src/nodes/observation";
 import { observed } from "../builders";
 import { FileNode } from "../nodes/probe/file-node";
 import { skip } from "../skip";
+import { expectWording } from "../wording";
 
 function podWith(name: string, args: readonly string[], path: string) {
   const container = { name, image: name, command: [name, ...args], volumeMounts: [{ name: "v", mountPath: "/in" }] };
@@ -135,6 +137,33 @@ describe("the search for a node's files", function () {
     expect(files[node.path("api/tokens")]).to.include({ fingerprint: `sha256:${sha256Of(keys.tokens)}` });
     expect(valueIn(observation.files).search.hostNames).to.include("hook.test");
     expect(JSON.stringify(observation)).not.to.include("hunter2");
+  });
+
+  it("gives a reason for each named file that it does not declare", async () => {
+    const named = [
+      node.write("kubelet-client-current.pem"),
+      node.write("kubelet.log"),
+      node.write("helper", "\0", 0o755),
+      node.write("large", "x".repeat(2 ** 22 + 1)),
+      node.write("ignored"),
+      "/etc/passwd",
+    ];
+    addUnit("kubelet", `ExecStartPre=-sh -c 'cat ${named.join(" ")} >"${node.write("generated")}"'\n`);
+    for (const name of ["api/audit", "app/counter"]) node.write(name);
+    const pods = [
+      podWith("kube-apiserver", ["--audit-log-path=/in/audit", "--oidc-ca-file=/in/unseen"], node.path("api")),
+      podWith("app", ["--store=/in/counter"], node.path("app")),
+    ];
+    const { observation, files } = await search(pods);
+    const { [node.path("ignored")]: _ignored, ...kept } = files;
+    const residue = seen([{ kind: "missing-input", path: node.path("api/unseen") }]);
+    const nodes = { "cp-0": { staticPods: { "kube-apiserver": pods[0], app: pods[1] } } };
+    const isIgnored = (path: string) => path.endsWith("/ignored");
+    const all = listLeftOutFiles({ nodes }, [{ ...observation, residue }], { "cp-0": kept }, isIgnored);
+    const own = all.filter(({ path }) => path.startsWith(node.root));
+    expect(all.map(({ path }) => path)).to.include.members(named);
+    expect(own.filter(({ mustExist }) => mustExist)).to.have.length(1);
+    expectWording(own.map(({ path, reason }) => `${path}: ${reason}`));
   });
 
   it("takes a load balancer only if it forwards to the API server's port", async () => {

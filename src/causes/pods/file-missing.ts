@@ -1,6 +1,7 @@
 // Detects a missing or empty file that a server needs.
 
 import { type Advice, advice } from "../../core/advice";
+import { inputArguments } from "../../nodes/files/inputs";
 import type { Cause, CauseFinding } from "../cause";
 import { restoreActions, restoreAdvice } from "../certificates/damaged";
 import { dataDenied } from "../etcd/data-inaccessible";
@@ -90,14 +91,11 @@ function findKubeletFile(node: NodeFacts): readonly CauseFinding[] {
   }));
 }
 
-/** A flag that names a file to read. Other paths, such as logs and data directories, are created by the server. */
-const inputFlag = /^--(?!log-)[\w-]*(?:file|certificate|key|config)=(\/[\w./+-]+)$/;
-
 /** Finds unhealthy servers that have a flag that points to a missing file, and that fail before they can log it. */
 function findUnloggedMissingFiles(node: NodeFacts, reported: ReadonlySet<string>): readonly CauseFinding[] {
   return node.servers.flatMap((server) => {
     if (server.isWell || reported.has(server.name)) return [];
-    const paths = [...new Set(server.args.flatMap((word) => inputFlag.exec(word)?.[1] ?? []))];
+    const paths = [...new Set(inputArguments(server.args))];
     const missing = paths.flatMap((path) => {
       const place = server.onHost(path);
       const kind = place === undefined ? undefined : node.file(place)?.kind;

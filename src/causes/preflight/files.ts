@@ -2,11 +2,10 @@
 
 import type { Finding } from "../../core/finding";
 import { objectsAt, textAt } from "../../core/json";
+import { inputArguments } from "../../nodes/files/inputs";
 import type { NodeFacts, ServerFacts } from "../node-facts";
 import { risk } from "./risk";
 
-/** Matches a flag that names an input file or etcd's data. A log file is created if it is missing. */
-const inputFlag = /^--(?!log)[\w-]*(?:file|config|certificate|certificate-authority|-key|data-dir|wal-dir)=(\/\S+)$/;
 const clearedAtBoot = /^\/(run|var\/run|tmp|dev\/shm)\//;
 
 export function checkFiles(node: NodeFacts): readonly Finding[] {
@@ -34,9 +33,8 @@ export function checkFiles(node: NodeFacts): readonly Finding[] {
 
 /** Returns the paths on the host. */
 function inputsOf(node: NodeFacts, server: ServerFacts): readonly string[] {
-  const inFlags = server.args
-    .flatMap((word) => inputFlag.exec(word)?.[1] ?? [])
-    .flatMap((path) => server.onHost(path) ?? []);
+  const directories = server.args.flatMap((word) => /^--(?:data|wal)-dir=(\/\S+)$/.exec(word)?.[1] ?? []);
+  const inFlags = [...inputArguments(server.args), ...directories].flatMap((path) => server.onHost(path) ?? []);
   const mounted = objectsAt(node.pod(server.name)?.pod, "spec", "volumes")
     .filter((volume) => ["File", "Directory"].includes(textAt(volume, "hostPath", "type") ?? ""))
     .flatMap((volume) => textAt(volume, "hostPath", "path") ?? [])

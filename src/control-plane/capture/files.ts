@@ -9,6 +9,8 @@ import { isSameHost } from "../../core/url";
 import { maskChange } from "../../nodes/files/credentials";
 import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../../nodes/files/declaration";
 import { diffFile } from "../../nodes/files/formats";
+import { updatedLabel } from "../../nodes/files/labels";
+import type { ObservedFile } from "../../nodes/files/observation";
 import { observedFile, readersOf, readersOlderThan } from "../../nodes/files/readers";
 import { entryDigest } from "../../nodes/files/tree/checksums";
 import { type NodeObservation, type ObservedNode, observedNode } from "../../nodes/observation";
@@ -110,7 +112,7 @@ function updateCredentials(facts: KeyFacts, update: NodeUpdate, mayDrop: (hosts:
     const observed = observedFile(node, path);
     const isOpaque = isOpaqueKey(old) && observed?.sha256 !== undefined;
     const seen = isOpaque ? { ...old, fingerprint: `sha256:${observed.sha256}` } : (found[path] ?? parsed[path]);
-    const live = seen?.kind === old.kind ? keepingAttributes(old, seen) : undefined;
+    const live = seen?.kind === old.kind ? keepingAttributes(old, seen, observed) : undefined;
     if (isEqualJson(live as JsonObject, declared[path] as JsonObject)) continue;
     const idle = live && findIdleReader(node, live);
     const reason =
@@ -145,16 +147,16 @@ function editConflict(node: string, path: string, { kind }: FileDeclaration): Ke
   return { node, path, kind: "conflict", reason: "its fingerprint was edited in the project", nextStep };
 }
 
-/** A changed owner or mode is drift. */
-function keepingAttributes(old: FileDeclaration, live: FileDeclaration): FileDeclaration {
+/** A changed owner, mode or label is drift. */
+function keepingAttributes(old: FileDeclaration, live: FileDeclaration, observed?: ObservedFile): FileDeclaration {
   if (old.kind === "shared" || live.kind === "shared") return live;
-  const { owner: _owner, mode: _mode, ...rest } = live;
+  const { owner: _owner, mode: _mode, label: _label, ...rest } = live;
   const isSameKey = old.kind === "key" && live.kind === "key" && old.fingerprint === live.fingerprint;
   return {
     ...(isSameKey
       ? { ...old, ...knownFields({ keyDigests: live.keyDigests, otherResources: live.otherResources }) }
       : rest),
-    ...knownFields({ owner: old.owner, mode: old.mode }),
+    ...knownFields({ owner: old.owner, mode: old.mode, label: updatedLabel(observed, old.label) }),
     ...(old.kind === "issued" && knownFields({ keyOwner: old.keyOwner, keyMode: old.keyMode })),
     ...mergeReaders(old, live),
   };

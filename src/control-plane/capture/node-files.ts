@@ -11,11 +11,12 @@ import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../../nod
 import { describeFileDrift, type FileDrift } from "../../nodes/files/drift";
 import { isMembershipChange } from "../../nodes/files/formats";
 import { hostAddresses } from "../../nodes/files/formats/hosts";
+import { updatedLabel } from "../../nodes/files/labels";
 import { isPattern, matchesPattern } from "../../nodes/files/patterns";
 import { observedFile, observedService, readerStart, withoutUnitSuffix } from "../../nodes/files/readers";
 import { entryDigest } from "../../nodes/files/tree/checksums";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
-import { diffFiles, entryFor, isAlteredProgram } from "../../nodes/plan/file-drift";
+import { diffFiles, entryFor, isAlteredProgram, withoutWriters } from "../../nodes/plan/file-drift";
 import { isPodStable } from "../../nodes/plan/pod-stability";
 import { entryPath, liveDigest } from "../plan/changes/applied-files";
 import { appliedFile, describeDamage, findUpgrades } from "../plan/changes/file-changes";
@@ -57,10 +58,12 @@ export function updateNodeFiles(update: NodeUpdate, declaration: NodeDeclaration
   const declared = declaration.files ?? {};
   const files = { ...declared };
   const kept: KeptFile[] = [];
-  const drifts = diffFiles(node, declaration);
+  const drifts = diffFiles(node, withoutWriters(declaration)).filter(({ path }) => entryFor(declared, path));
   const stamp = (path: string, file: FileDeclaration) => {
     const checksum = file.kind === "packaged" ? observedFile(node, path)?.checksum : undefined;
-    return withVersions(node, path, { ...file, ...knownFields({ checksum }) }, comparison.places);
+    const writtenBy = "content" in file ? observedFile(node, path)?.writtenBy : undefined;
+    const label = file.kind === "shared" ? undefined : updatedLabel(observedFile(node, path), file.label);
+    return withVersions(node, path, { ...file, ...knownFields({ checksum, writtenBy, label }) }, comparison.places);
   };
   for (const path of new Set([...Object.keys(declared), ...Object.keys(found), ...drifts.map((drift) => drift.path)])) {
     const drift = drifts.find((candidate) => candidate.path === path);

@@ -5,6 +5,7 @@ import { knownFields } from "../../core/known-fields";
 import type { DeclaredFiles, FileDeclaration } from "../../nodes/files/declaration";
 import { hostAddresses } from "../../nodes/files/formats/hosts";
 import { hostsFile, loadBalancerUnits, settingsIn } from "../../nodes/files/known-readers";
+import { labelOf } from "../../nodes/files/labels";
 import type { FoundFile, ObservedFile } from "../../nodes/files/observation";
 import { isPattern, matchesPattern } from "../../nodes/files/patterns";
 import { sha256Of } from "../../nodes/files/record";
@@ -35,8 +36,11 @@ export function discoverFiles(node: ObservedNode): DeclaredFiles {
   ];
   const rewritten = rewrittenPaths(files);
   const declared: Record<string, FileDeclaration> = { ...credentials };
-  for (const file of files.filter(({ state, path }) => state === "present" && !rewritten.has(path))) {
+  for (const file of files.filter(({ state }) => state === "present")) {
     const references = search.found.filter(({ path }) => matchesPattern(path, file.path));
+    // A drop-in or an environment file is an input, even if a command has it as its output.
+    const isInput = file.writtenBy !== undefined && references.some(({ role }) => role === "optional");
+    if (rewritten.has(file.path) && !isInput) continue;
     const credential = credentials[file.path];
     if (credential !== undefined)
       declared[file.path] = { ...credential, ...attributesOf(file), ...keyAttributesOf(file.path, credential, files) };
@@ -49,7 +53,8 @@ export function discoverFiles(node: ObservedNode): DeclaredFiles {
     const matches = files.filter((file) => matchesPattern(path, file.path) && file.state !== "missing");
     // `up` would archive a match that is not declared. kubeadm writes its flags file when the node joins.
     const isFree = isPattern(path) ? matches.every((file) => file.path in declared) : matches.length === 0;
-    if (!isFree || rewritten.has(path) || path.endsWith("/kubeadm-flags.env")) continue;
+    const isWritten = [...rewritten.keys()].some((output) => matchesPattern(path, output) && !(output in declared));
+    if (!isFree || isWritten || path.endsWith("/kubeadm-flags.env")) continue;
     declared[path] = {
       kind: "configuration",
       absent: true,
@@ -74,7 +79,8 @@ export function skippedFiles(node: ObservedNode): readonly { readonly path: stri
 function declareFile(file: ObservedFile, references: readonly FoundFile[]): FileDeclaration | undefined {
   const common = { ...readersOf(references), ...attributesOf(file) };
   const content = exactText(file);
-  if (content !== undefined) return { kind: "configuration", content, ...common };
+  if (content !== undefined)
+    return { kind: "configuration", content, ...knownFields({ writtenBy: file.writtenBy }), ...common };
   const isKey = file.holdsKey === true || references.some(({ role }) => role === "key");
   if (!isKey || file.sha256 === undefined)
     return { kind: "packaged", ...knownFields({ checksum: file.checksum }), ...common };
@@ -88,8 +94,8 @@ function exactText({ text, sha256 }: ObservedFile): string | undefined {
   return text !== undefined && sha256Of(text) === sha256 ? text : undefined;
 }
 
-function attributesOf({ owner, mode }: ObservedFile) {
-  return knownFields({ owner, mode });
+function attributesOf(file: ObservedFile) {
+  return knownFields({ owner: file.owner, mode: file.mode, label: labelOf(file) });
 }
 
 function keyAttributesOf(path: string, entry: FileDeclaration, files: readonly ObservedFile[]) {

@@ -9,6 +9,7 @@ import { type NodeObservation, observedNode, valueIn } from "../../nodes/observa
 import { diffFiles } from "../../nodes/plan/file-drift";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { describeDamage } from "../plan/changes/file-changes";
+import { findMissingInputs, isMissingInput, missingInputStep } from "../plan/files/missing-inputs";
 import { withoutResetEffects } from "../plan/machines/reset-node";
 import { driftFinding } from "../plan/report/drift-finding";
 import { IgnoredParts } from "../plan/scope/ignored-parts";
@@ -20,9 +21,11 @@ export function findFileFaults(
   causes: readonly Finding[] = [],
 ): readonly Finding[] {
   const ignored = new IgnoredParts(controlPlane);
-  const drifts = Object.entries(controlPlane.nodes).flatMap(([name, declared]) => {
+  const drifts = Object.entries(controlPlane.nodes).flatMap(([name, declared]): readonly FileDrift[] => {
     const node = observedNode(observations, name);
-    if (node === undefined || declared.files === undefined) return [];
+    if (node === undefined) return [];
+    const inputs = findMissingInputs(node, declared);
+    if (declared.files === undefined) return inputs;
     const unfinished = (valueIn(node.files)?.records ?? [])
       .filter(({ state }) => state !== "rejected")
       .map(
@@ -34,7 +37,7 @@ export function findFileFaults(
           reason: "that run has not finished",
         }),
       );
-    return [...diffFiles(node, declared), ...unfinished];
+    return [...diffFiles(node, declared), ...inputs, ...unfinished];
   });
   const faults = drifts
     .filter((drift) => !ignored.hasDrift(drift))
@@ -67,7 +70,9 @@ function brokenServerFaults(observations: readonly NodeObservation[]): readonly 
 }
 
 /** `capture --update` takes in neither damage nor a changed owner or mode. */
-function nextStepFor({ kind }: FileDrift, isDamaged: boolean): Advice {
+function nextStepFor(drift: FileDrift, isDamaged: boolean): Advice {
+  const { kind } = drift;
+  if (isMissingInput(drift)) return missingInputStep(drift);
   if (kind === "file-pending") return advice`run ${quorate("up")}`;
   if (isDamaged || kind === "file-attributes") return advice`run ${quorate("preview")} to see the repair plan`;
   return advice`run ${quorate("preview")} to see the difference and its repair; to keep the change, run ${quorate("capture", "--update")}`;

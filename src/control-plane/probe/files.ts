@@ -20,8 +20,9 @@ export function declaredFilesSections(controlPlane: ControlPlaneDeclaration, nod
   return request === undefined ? [] : [filesScript(controlPlane, request)];
 }
 
-export function filesScript({ archiveDirectory }: ControlPlaneDeclaration, request: FilesRequest): SectionScript {
-  const text = renderTemplate("nodes/probe/files", filesVariables(request, archiveDirectory));
+export function filesScript(controlPlane: ControlPlaneDeclaration, request: FilesRequest): SectionScript {
+  const { archiveDirectory, manifestDirectory } = controlPlane;
+  const text = renderTemplate("nodes/probe/files", { ...filesVariables(request, archiveDirectory), manifestDirectory });
   return { name: "files", deadlineSeconds: 20, text };
 }
 

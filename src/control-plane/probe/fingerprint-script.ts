@@ -3,6 +3,7 @@
 import { scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
 import { etcdDataDirectories, etcdWalDirectory, memberVariables } from "../../etcd/probe/script";
+import { undeclaredInputs } from "../../nodes/files/inputs";
 import { filesVariables } from "../../nodes/probe/files-request";
 import { type ControlPlaneDeclaration, observesCertificates } from "../declaration";
 import { credentialVariables } from "./credentials";
@@ -23,6 +24,7 @@ export function fingerprintScripts(
     declaredFiles: [filesRequestOf(controlPlane, node) ?? []]
       .flat()
       .map((request) => filesVariables(request, controlPlane.archiveDirectory)),
+    inputs: undeclaredInputs(controlPlane.nodes[node] ?? { staticPods: {} }),
     credentials: credentialVariables(controlPlane, node),
     directories: etcdDataDirectories(controlPlane, node),
     separateWal: etcdWalDirectory(controlPlane, node) ?? "",

@@ -15,6 +15,7 @@ import {
   diagnosticSectionName,
   diagnosticTimeouts,
 } from "../../nodes/diagnostics";
+import { undeclaredInputs } from "../../nodes/files/inputs";
 import { containersIn, podIdentity } from "../../nodes/pod";
 import { apiReferences } from "../../nodes/pod-references";
 import { serviceQueries } from "../../nodes/probe/services";
@@ -80,6 +81,7 @@ export function probeSections(
     hasApiReferences: pods.some((pod) => apiReferences(pod).length > 0),
     digestSalt: extra.digestSalt ?? "",
     credentials: credentialVariables(controlPlane, node, extra.withFileSearch),
+    inputs: undeclaredInputs(declared ?? { staticPods: {} }),
     namespaces,
     containerFilter: containerFilter(namespaces),
     managers: serviceQueries(declared?.services ?? {}),

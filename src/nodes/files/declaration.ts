@@ -22,6 +22,13 @@ const attributes = {
     .regex(/^[0-7]{4}$/, 'must be four octal digits in quotes, such as "0644"')
     .optional()
     .describe("Four octal digits. Default: not compared."),
+  label: z
+    .string()
+    .regex(/^\w[\w.]*$/, 'must be an SELinux type such as bin_t, or "default"')
+    .optional()
+    .describe(
+      "The SELinux type, or `default` for the policy's. Default: the policy's, unless the live one may be deliberate.",
+    ),
 };
 
 const configurationFile = z
@@ -32,6 +39,12 @@ const configurationFile = z
       .boolean()
       .optional()
       .describe("The file must not exist. A `*` in its name matches every file that is not declared. Default: false."),
+    writtenBy: z
+      .string()
+      .optional()
+      .describe(
+        "The program that rewrites the file before its readers start. Valid content that they run with is then no drift. Default: none.",
+      ),
     ...readers,
     ...attributes,
   })

@@ -14,11 +14,11 @@ export type FileDrift = {
 type FileDifference =
   /** `reason` is set, and there are no changes, if the file cannot be compared by key. */
   | { readonly kind: "file-differs"; readonly changes: readonly PropertyChange[]; readonly reason?: string }
-  /** `detail` says what is in the file's place. */
-  | { readonly kind: "file-missing"; readonly detail?: string }
+  /** `detail` says what is in the file's place. `namedBy` is set if the file has no entry, and is the manifest or file that names it. */
+  | { readonly kind: "file-missing"; readonly detail?: string; readonly namedBy?: string }
   /** `pattern` is the declared entry that says that the file must not exist. */
   | { readonly kind: "file-stray"; readonly pattern: string }
-  /** The changes have the paths `owner` and `mode`. */
+  /** The changes have the paths `owner`, `mode` and `label`. */
   | { readonly kind: "file-attributes"; readonly changes: readonly PropertyChange[] }
   /** `up` changed the file, and has not yet seen its readers work with it. `isAwaited`: the verdict is due soon. */
   | { readonly kind: "file-pending"; readonly reason: string; readonly isAwaited?: boolean };
@@ -38,6 +38,7 @@ export function fileProblem(drift: FileDrift): string {
     case "file-differs":
       return `differs from the declaration${drift.reason === undefined ? "" : `: ${drift.reason}`}`;
     case "file-missing":
+      if (drift.namedBy !== undefined) return `is missing, but ${drift.namedBy} names it`;
       return drift.detail === undefined ? "is missing" : `is not a file: ${drift.detail}`;
     case "file-stray":
       return `is not declared${drift.readers.length === 0 ? "" : `, but is read by ${drift.readers.join(" and ")}`}`;

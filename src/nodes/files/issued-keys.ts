@@ -16,7 +16,7 @@ export function issuedKeysOf(files: DeclaredFiles): readonly IssuedKey[] {
     const path = keyPathOf(certificatePath, file);
     return path in files
       ? []
-      : [{ path, certificatePath, entry: { ...file, owner: file.keyOwner, mode: file.keyMode } }];
+      : [{ path, certificatePath, entry: { ...file, owner: file.keyOwner, mode: file.keyMode, label: undefined } }];
   });
 }
 

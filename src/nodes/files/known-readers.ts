@@ -45,7 +45,7 @@ export const unitDefaults: Readonly<Record<string, Defaults>> = {
 };
 
 /** Returns a file's text without its comment lines. */
-export function settingsIn({ text = "" }: ObservedFile): string {
+export function settingsIn({ text = "" }: Pick<ObservedFile, "text">): string {
   return text.replace(/^[ \t]*#.*$/gm, "");
 }
 

@@ -11,6 +11,14 @@ const observedFileSchema = z.object({
   target: z.string().optional().describe("The resolved path, if the file is a link."),
   owner: z.string().optional().describe("user:group"),
   mode: z.string().optional().describe("Octal, four digits."),
+  label: z
+    .object({
+      type: z.string().optional().describe("Absent if it could not be read."),
+      policy: z.string().optional().describe("The type that the policy has for the path. Absent if unknown."),
+      isEnforced: z.boolean(),
+    })
+    .optional()
+    .describe("The SELinux label. Absent if SELinux is off."),
   changedAtSeconds: seconds.optional(),
   sha256: z.string().optional().describe("Of the bytes. Absent for a program."),
   checksum: z
@@ -23,6 +31,15 @@ const observedFileSchema = z.object({
     .describe("The answer of dpkg or rpm. They are asked only about a program with another CRC at the same size."),
   text: z.string().optional().describe("Only for configuration and shared files. It may contain credentials."),
   damage: z.string().optional().describe("Why a program evidently cannot be executed."),
+  writtenBy: z.string().optional().describe("The program that wrote the file before one of its readers started."),
+  changedBack: z
+    .object({ afterSeconds: z.number(), isRepeated: z.boolean() })
+    .optional()
+    .describe("Set if the file again has the content that the last step replaced."),
+  template: z
+    .object({ path: z.string(), text: z.string() })
+    .optional()
+    .describe("The entries from which cloud-init writes this hosts file at each boot."),
   holdsKey: z.literal(true).optional().describe("Set if the text stayed on the node because it contains a key."),
 });
 
@@ -42,13 +59,22 @@ const foundFileSchema = z.object({
   pods: z.array(z.string()),
 });
 
+const leftOutFileSchema = z.object({
+  path: z.string(),
+  reason: z.string(),
+  writtenBy: z.string().optional().describe("Set if the reason is that another program writes the file."),
+});
+
 const searchSchema = z.object({
+  leftOut: z.array(leftOutFileSchema).optional().describe("The files that are named, and that were not read."),
   found: z.array(foundFileSchema).describe("A path is listed once for each reference to it."),
   hostNames: z.array(z.string()).describe("The names of the nodes, and the servers in their kubeconfigs."),
 });
 
 export const filesObservationSchema = z.object({
-  files: z.array(observedFileSchema).describe("Each declared path and each match of a pattern, sorted by path."),
+  files: z
+    .array(observedFileSchema)
+    .describe("Each declared path and each match of a pattern, sorted by path. With SELinux, also the manifests."),
   records: z.array(fileRecordSchema).optional().describe("The unfinished and rejected changes, sorted by path."),
   readers: z.array(readerSchema).describe("The services that read these files."),
   search: searchSchema.optional().describe("Absent unless the node was searched for files."),
@@ -57,4 +83,5 @@ export const filesObservationSchema = z.object({
 export type ObservedFile = z.infer<typeof observedFileSchema>;
 export type FilesObservation = z.infer<typeof filesObservationSchema>;
 export type FoundFile = z.infer<typeof foundFileSchema>;
+export type LeftOutFile = z.infer<typeof leftOutFileSchema>;
 export type FileSearch = z.infer<typeof searchSchema>;

@@ -1,6 +1,7 @@
 // The record that a file step leaves on a node. It lets any later run finish the change or take it back. There is one for each path.
 
 import { createHash } from "node:crypto";
+import { posix } from "node:path";
 import { z } from "zod";
 import { isJsonObject, type JsonObject } from "../../core/json";
 import { seconds } from "../managers/service-manager";
@@ -32,6 +33,11 @@ export type FileRecordNote = Readonly<z.infer<typeof noteSchema>>;
 
 export function recordDirectory(archiveDirectory: string): string {
   return `${archiveDirectory}/pending`;
+}
+
+/** Only root can enter this directory. It mirrors the node's directories, because many files have the same name. */
+export function copyDirectory(archiveDirectory: string): string {
+  return posix.join(archiveDirectory, "files");
 }
 
 export function recordPath(archiveDirectory: string, path: string): string {

@@ -2,7 +2,7 @@
 
 import { posix } from "node:path";
 import { type JsonObject, objectsAt, textAt } from "../../core/json";
-import { commandLineOf, containersIn, hostPathOf } from "../pod";
+import { commandLineOf, containersIn, controlPlaneComponents, hostPathOf, podName } from "../pod";
 
 /** The units that may run a part of the control plane. A node has only some of them. */
 export const usualUnits = ["kubelet", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
@@ -29,8 +29,21 @@ export function containerPaths(pod: JsonObject) {
   });
 }
 
+/** These pods only read the files that they are given. */
+const knownPods = [...controlPlaneComponents, "etcd", "kube-vip", "haproxy", "nginx", "keepalived"];
+
+/** Checks for a host path that an unknown pod can write to. It may keep its state there. */
+export function mayBeState(pod: JsonObject, path: string): boolean {
+  if (knownPods.includes(podName(pod))) return false;
+  return containersIn(pod)
+    .flatMap((container) => objectsAt(container, "volumeMounts"))
+    .filter(({ readOnly }) => readOnly !== true)
+    .flatMap((mount) => hostPathOf(pod, textAt(mount, "mountPath") ?? "") ?? [])
+    .some((mount) => `${path}/`.startsWith(posix.join(mount, "/")));
+}
+
 /** Finds the paths in `--flag=PATH` and `--flag PATH`. A value may be a list, as in `--tls-sni-cert-key=CERT,KEY:NAME`. */
-function namedPaths(args: readonly string[]): readonly { readonly flag: string; readonly path: string }[] {
+export function namedPaths(args: readonly string[]): readonly { readonly flag: string; readonly path: string }[] {
   return args.flatMap((arg, index) => {
     const [, flag = args[index - 1] ?? "", value = arg] = /^(--?[^=]+)=(.*)$/s.exec(arg) ?? [];
     const paths = [...new Set([value, ...value.split(/[,:]/)])].filter(isUsablePath);

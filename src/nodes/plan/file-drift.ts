@@ -1,22 +1,29 @@
 // Compares a node's files with their declaration. The certificate plan compares the content of keys and certificates.
 
+import { advice, quorate } from "../../core/advice";
+import { type Finding, note } from "../../core/finding";
+import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
-import type { NodeDeclaration } from "../declaration";
+import { quoteWord } from "../../core/quote";
+import { manifestFileName, type NodeDeclaration } from "../declaration";
 import type { DeclaredFiles, FileDeclaration } from "../files/declaration";
 import type { FileDrift } from "../files/drift";
-import { diffFile, type FileDifference } from "../files/formats";
+import { diffFile, type FileDifference, isMembershipChange } from "../files/formats";
 import { diffHosts } from "../files/formats/hosts";
 import { comparedPaths, issuedKeysOf } from "../files/issued-keys";
+import { findWantedType, isDoubtful, isLabelUnknown } from "../files/labels";
 import type { ObservedFile } from "../files/observation";
 import { isPattern, matchesPattern } from "../files/patterns";
 import { mustBeAbsent, observedFile, observedUnit, readersOf, readersOlderThan } from "../files/readers";
 import { type ObservedNode, valueIn } from "../observation";
+import { mayFailWith } from "./failing-readers";
 
 /** Returns the drift of the files that could be read. `unreadFiles` lists the others. */
-export function diffFiles(node: ObservedNode, { files = {} }: NodeDeclaration): readonly FileDrift[] {
+export function diffFiles(node: ObservedNode, { files = {}, staticPods = {} }: NodeDeclaration): readonly FileDrift[] {
   return (valueIn(node.files)?.files ?? []).flatMap((live): readonly FileDrift[] => {
     const entry = entryFor(files, live.path);
-    if (entry === undefined || live.state === "unknown") return [];
+    if (entry === undefined) return diffManifestLabel(node, live, Object.keys(staticPods));
+    if (live.state === "unknown") return [];
     const [pattern, file] = entry;
     const subject = { node: node.node, path: live.path, readers: readersOf(file) };
     if (live.state !== "present") {
@@ -30,9 +37,31 @@ export function diffFiles(node: ObservedNode, { files = {} }: NodeDeclaration): 
     const changes = attributeChanges(live, file);
     const attributes = changes.length === 0 ? [] : [{ kind: "file-attributes", ...subject, changes } as const];
     const content = diffContent(node, live, file);
-    if (content.kind === "equal") return attributes;
+    if (content.kind === "equal" || isLeftToWriter(node, live, file, content)) return attributes;
     return [{ changes: [], ...content, kind: "file-differs", ...subject, notLoadedBy: notLoadedBy() }, ...attributes];
   });
+}
+
+/** A change after the readers' start is not the writer's. A stopped reader is started with the live file. */
+function isLeftToWriter(
+  node: ObservedNode,
+  live: ObservedFile,
+  file: FileDeclaration,
+  content: FileDifference,
+): boolean {
+  if (file.kind !== "configuration" || file.writtenBy === undefined || content.kind !== "differs") return false;
+  const readers = readersOf(file);
+  const isLoaded =
+    live.writtenBy !== undefined || (readers.length > 0 && readersOlderThan(node, readers, live).length === 0);
+  return isLoaded && !mayFailWith(node, file) && !content.changes.some(isMembershipChange);
+}
+
+/** Returns the declaration with which the changes of other writers count as drift too. */
+export function withoutWriters(declared: NodeDeclaration): NodeDeclaration {
+  const files = mapValues(declared.files ?? {}, (file) =>
+    file.kind === "configuration" ? { ...file, writtenBy: undefined } : file,
+  );
+  return { ...declared, files };
 }
 
 /** Returns why the declared files are not fully known. Such a node is never in sync. */
@@ -45,9 +74,14 @@ export function unreadFiles(node: ObservedNode, { files = {} }: NodeDeclaration)
     const lacksText = file?.kind === "shared" && live.state === "present" && live.text === undefined;
     return file !== undefined && (live.state === "unknown" || lacksText);
   });
+  const unlabelled = node.files.value.files.filter((live) => {
+    const file = files[live.path];
+    return file !== undefined && file.kind !== "shared" && isLabelUnknown(live, file.label);
+  });
   const unlisted = paths.filter((path) => !isPattern(path) && observedFile(node, path) === undefined);
   return [
     ...unknown.map(({ path, detail = "no reason was given" }) => `${path}: ${detail}`),
+    ...unlabelled.slice(0, 1).map(({ path }) => `the SELinux label of ${path}: stat or matchpathcon failed`),
     ...unlisted.map((path) => `${path}: it was not observed`),
   ];
 }
@@ -98,8 +132,34 @@ function diffContent(
 }
 
 function attributeChanges(live: ObservedFile, file: FileDeclaration) {
-  if (file.kind === "shared") return [];
-  return (["owner", "mode"] as const)
+  if (file.kind === "shared") return labelChanges(live, undefined);
+  const changes = (["owner", "mode"] as const)
     .map((path) => ({ path, observed: live[path], desired: file[path] }))
     .filter(({ observed, desired }) => desired !== undefined && observed !== desired);
+  return [...changes, ...labelChanges(live, file.label)];
+}
+
+function labelChanges(live: ObservedFile, declared: string | undefined) {
+  const desired = findWantedType(live, declared);
+  return desired === undefined ? [] : [{ path: "label", observed: live.label?.type, desired }];
+}
+
+function diffManifestLabel({ node }: ObservedNode, live: ObservedFile, pods: readonly string[]): readonly FileDrift[] {
+  const changes = labelChanges(live, undefined);
+  const isManifest = pods.some((pod) => live.path.endsWith(`/${manifestFileName(pod)}`));
+  return isManifest && changes.length > 0
+    ? [{ kind: "file-attributes", node, path: live.path, readers: [], changes }]
+    : [];
+}
+
+/** Notes the labels that differ from the policy, where the declaration does not say whether that is on purpose. */
+export function noteLabels(node: ObservedNode, { files = {} }: NodeDeclaration): readonly Finding[] {
+  return (valueIn(node.files)?.files ?? []).flatMap((live) => {
+    const { path, label } = live;
+    const file = files[path];
+    if (file === undefined || file.kind === "shared" || !isDoubtful(live, file.label)) return [];
+    const cause = `${path} has the SELinux label ${label?.type}, and the policy has ${label?.policy}`;
+    const nextStep = advice`if that is on purpose, run ${quorate("capture", "--update")}; otherwise run \`restorecon ${quoteWord(path)}\` on the node`;
+    return [note("file-label-undeclared", node.node, cause, { path, variant: path, nextStep })];
+  });
 }

@@ -1,25 +1,21 @@
 // Decides where the search for a node's files starts, and parses what it found.
 
-import { posix } from "node:path";
-import { type JsonObject, objectsAt, textAt } from "../../core/json";
-import { decodeText, recordsOf, valuesOf } from "../../core/probe-output";
+import type { JsonObject } from "../../core/json";
+import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../core/probe-output";
 import type { ManifestSettings } from "../declaration";
 import { cniDirectory, hostsFile, loadBalancerUnits, runtimeUnits, unitDefaults } from "../files/known-readers";
-import type { FileSearch, FoundFile } from "../files/observation";
-import { containerPaths, usablePaths, usualUnits } from "../files/references";
-import { hostNamesIn, isDeclarable } from "../files/selection";
+import type { FileSearch, FoundFile, LeftOutFile } from "../files/observation";
+import { containerPaths, mayBeState, usablePaths, usualUnits } from "../files/references";
+import { type Exclusion, exclusionOf, exclusions, hostNamesIn } from "../files/selection";
 import { objectName } from "../names";
 import { intendedPods, type ObservedNode, valueIn } from "../observation";
 import { loadBalancersOn } from "../plan/load-balancers";
-import { containerFlag, containersIn, controlPlaneComponents, hostPathOf, podName } from "../pod";
+import { containerFlag, podName } from "../pod";
 import { textBytesMax } from "./files-request";
 
 export const fileSearchSection = "file-search";
 
 const tokenFlags = ["--token-auth-file", "--basic-auth-file"];
-
-/** These pods only read the files that they are given. */
-const knownPods = [...controlPlaneComponents, ...loadBalancerUnits, "etcd", "kube-vip"];
 
 /** Returns the variables of templates/nodes/probe/file-search.hbs. */
 export function fileSearchVariables(node: ObservedNode, { manifestDirectory, archiveDirectory }: ManifestSettings) {
@@ -52,6 +48,7 @@ export function fileSearchVariables(node: ObservedNode, { manifestDirectory, arc
       ...loadBalancerUnits.map((name) => ({ ...unitToSearch(name), purpose: "load-balancer" })),
     ],
     pods: pods.map((pod) => ({ name: podName(pod), files: filesOfPod(pod) })),
+    leftOut: intendedPods(node).flatMap((pod) => leftOutOfPod(pod, pods.map(podName).includes(podName(pod)))),
     apiPort: /^\d+$/.exec(containerFlag(apiServer ?? {}, "--secure-port") ?? "")?.[0] ?? "6443",
     references: {
       mounts: containers.flatMap(({ mounts }) => mounts).filter(({ inContainer, onHost }) => inContainer !== onHost),
@@ -76,18 +73,23 @@ function searchedPods(node: ObservedNode): readonly JsonObject[] {
   );
 }
 
-/** An unknown pod may keep its state in any file that it can write to. */
-function filesOfPod(pod: JsonObject): readonly string[] {
-  const paths = containerPaths(pod).flatMap(({ files, mounts }) => [
+function pathsOfPod(pod: JsonObject): readonly string[] {
+  return containerPaths(pod).flatMap(({ files, mounts }) => [
     ...files.map(({ path }) => path),
     ...mounts.map(({ onHost }) => onHost),
   ]);
-  if (knownPods.includes(podName(pod))) return paths;
-  const writable = containersIn(pod)
-    .flatMap((container) => objectsAt(container, "volumeMounts"))
-    .filter(({ readOnly }) => readOnly !== true)
-    .flatMap((mount) => hostPathOf(pod, textAt(mount, "mountPath") ?? "") ?? []);
-  return paths.filter((path) => !writable.some((mount) => `${path}/`.startsWith(posix.join(mount, "/"))));
+}
+
+function filesOfPod(pod: JsonObject): readonly string[] {
+  return pathsOfPod(pod).filter((path) => !mayBeState(pod, path));
+}
+
+function leftOutOfPod(pod: JsonObject, isSearched: boolean) {
+  const skipped = pathsOfPod(pod).filter((path) => !isSearched || mayBeState(pod, path));
+  return [
+    ...skipped.map((path) => ({ path, exclusion: isSearched ? "writable" : "proxy" })),
+    ...containerPaths(pod).flatMap(({ logs }) => logs.map((path) => ({ path, exclusion: "log" }))),
+  ];
 }
 
 /** @throws Error if the output is incomplete. */
@@ -101,11 +103,14 @@ export function parseFileSearch(stdout: string, node: ObservedNode): FileSearch 
     .flatMap(({ files }) => files);
   const isTokenFile = (path: string) => named.some((file) => file.path === path && tokenFlags.includes(file.flag));
   const found: FoundFile[] = [];
+  const leftOut = parseLeftOut(records);
   let readers: Pick<FoundFile, "services" | "pods"> = { services: [], pods: [] };
   const add = (role: FoundFile["role"], paths: readonly string[]) => {
     for (const path of usablePaths(paths)) {
+      const exclusion = exclusionOf(path);
       if (role === "packaged" || isPackaged(path)) found.push({ path, role: "packaged", ...readers });
-      else if (isDeclarable(path)) found.push({ path, role: isTokenFile(path) ? "key" : role, ...readers });
+      else if (exclusion === undefined) found.push({ path, role: isTokenFile(path) ? "key" : role, ...readers });
+      else leftOut.push({ path, ...exclusion });
     }
   };
   for (const [key, first, second] of records) {
@@ -121,7 +126,17 @@ export function parseFileSearch(stdout: string, node: ObservedNode): FileSearch 
   if (found.length > 0) add("text", [hostsFile]);
   if (found.some(({ services }) => services.includes("kubelet")))
     add("text", [`${cniDirectory}/*.conf`, `${cniDirectory}/*.conflist`]);
-  return { found, hostNames: valuesOf(records, "servers").flatMap(([lines]) => hostNamesIn(decodeText(lines))) };
+  const hostNames = valuesOf(records, "servers").flatMap(([lines]) => hostNamesIn(decodeText(lines)));
+  return { found, leftOut, hostNames };
+}
+
+/** A load balancer is searched before it is known to serve the API. */
+function parseLeftOut(records: readonly ProbeRecord[]): LeftOutFile[] {
+  const units = ["", ...valuesOf(records, "unit").map(([name]) => decodeText(name))];
+  const byWord: Readonly<Record<string, Exclusion>> = exclusions;
+  return valuesOf(records, "left")
+    .filter(([, , unit]) => units.includes(decodeText(unit)))
+    .map(([path, word]) => ({ path: decodeText(path), ...(byWord[decodeText(word)] ?? exclusions.system) }));
 }
 
 /** A vendor's drop-in counts as configuration: kubeadm's holds the kubelet's flags, and operators edit it in place. */

@@ -5,9 +5,10 @@ import { limits } from "../../core/limits";
 import type { NodeDeclaration } from "../declaration";
 import type { DeclaredFiles, FileDeclaration } from "../files/declaration";
 import { issuedKeysOf } from "../files/issued-keys";
+import { hostsFile } from "../files/known-readers";
 import type { FoundFile } from "../files/observation";
 import { isPattern } from "../files/patterns";
-import { recordDirectory } from "../files/record";
+import { copyDirectory, recordDirectory } from "../files/record";
 import { headerBytes } from "./program-damage";
 
 export const textBytesMax = limits.manifestBytes.max;
@@ -33,7 +34,11 @@ export interface FilesRequest {
   readonly depths: ReadonlyMap<string, Depth>;
   /** A search reads the checksum of every packaged file. Other probes read only the declared ones. */
   readonly isSearch: boolean;
-  readonly readers: readonly { readonly service: string; readonly programs: readonly string[] }[];
+  readonly readers: readonly {
+    readonly service: string;
+    readonly programs: readonly string[];
+    readonly paths: readonly string[];
+  }[];
 }
 
 /** Returns the request for a node's declared files, and for those that a search has found. */
@@ -66,7 +71,11 @@ export function filesRequest(
     declared,
     depths: new Map(ordered.map(({ path, depth }) => [path, depth])),
     isSearch: found.length > 0,
-    readers: units.sort().map((service) => ({ service, programs: programsOf(service) })),
+    readers: units.sort().map((service) => ({
+      service,
+      programs: programsOf(service),
+      paths: all.filter((file) => file.units.includes(service)).map(({ path }) => path),
+    })),
   };
 }
 
@@ -98,6 +107,11 @@ export function filesVariables(request: FilesRequest, archiveDirectory: string) 
     readers: request.readers,
     textBytesMax,
     hashedBytesMax,
+    hostsFiles: paths
+      .map(({ path }) => path)
+      .filter((path) => path === hostsFile || request.declared[path]?.kind === "shared"),
+    cloudInit: { directory: "/etc/cloud", instance: "/var/lib/cloud/instance" },
+    copyDirectory: copyDirectory(archiveDirectory),
     recordDirectory: recordDirectory(archiveDirectory),
   };
 }

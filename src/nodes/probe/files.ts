@@ -5,11 +5,13 @@ import { decodeBytes, decodeText, type ProbeRecord, recordsOf, valuesOf } from "
 import { compareVersions, parseVersion } from "../../core/version";
 import type { FileDeclaration } from "../files/declaration";
 import type { FilesObservation, ObservedFile } from "../files/observation";
-import { isPattern } from "../files/patterns";
+import { isPattern, matchesPattern } from "../files/patterns";
 import { sha256Of } from "../files/record";
 import { parseTimestamp } from "../managers/systemd";
 import { ownerName } from "../names";
+import { parseLabels } from "./file-labels";
 import { parseFileRecords } from "./file-records";
+import { describeWriters } from "./file-writers";
 import { declaredChecksum, type FilesRequest, hashedBytesMax, textBytesMax } from "./files-request";
 import { findProgramDamage } from "./program-damage";
 
@@ -23,17 +25,26 @@ export function parseFiles(stdout: string, request: FilesRequest): FilesObservat
   const records = recordsOf(stdout);
   const output = indexOutput(Buffer.from(stdout, "latin1").toString("utf8"), records);
   const requested = [...request.depths.keys()].filter((path) => !isPattern(path));
-  const paths = [...new Set([...requested, ...output.attributes.keys(), ...output.problems.keys()])].sort();
+  const paths = [
+    ...new Set([...requested, ...output.attributes.keys(), ...output.problems.keys(), ...output.labels.keys()]),
+  ].sort();
   const hasLostUnit = (service: string) =>
     [...output.missing].some(
       (path) => path.endsWith(`/${service}.service`) && "content" in (request.declared[path] ?? {}),
     );
   return {
-    files: paths.map((path) => ({
-      path,
-      ...describeFile(path, output, request),
-      ...knownFields({ target: output.targets.get(path) }),
-    })),
+    files: paths.map((path) => {
+      const file = {
+        path,
+        ...describeFile(path, output, request),
+        ...knownFields({ target: output.targets.get(path), label: output.labels.get(path) }),
+      };
+      if (file.text === undefined) return file;
+      const own = request.readers.filter((reader) => reader.paths.some((other) => matchesPattern(other, path)));
+      const units = new Map(own.map(({ service }) => [service, recordsOfReader(service, records)]));
+      const modifiedAtSeconds = output.attributes.get(path)?.modifiedAtSeconds ?? 0;
+      return { ...file, ...describeWriters(file, { records, hashes: output.hashes, units, modifiedAtSeconds }) };
+    }),
     readers: request.readers.map(({ service }) => describeReader(service, records, hasLostUnit(service))),
     records: parseFileRecords(records),
   };
@@ -60,6 +71,7 @@ function indexOutput(text: string, records: readonly ProbeRecord[]) {
     hashes: new Map(sums.map(([, sum, path = ""]) => [path.replaceAll("\\\\", "\\"), sum])),
     missing: new Set(pathsAfter("missing")),
     keys: new Set(pathsAfter("key")),
+    labels: parseLabels(records, pathsAfter("label")),
     targets: pairs("link"),
     starts: new Map(
       valuesOf(records, "start").map(([path, form, header = ""]) => [
@@ -83,14 +95,15 @@ function indexOutput(text: string, records: readonly ProbeRecord[]) {
 }
 
 function parseAttributes(line: string) {
-  const [, bytes, hex = "", time, ids = "", names = "", path] =
-    /^(\d+) ([0-9a-f]+) (\d+)\S* (\d+:\d+) (.*?) (\/.*)$/s.exec(line) ?? [];
+  const [, bytes, hex = "", time, modified, ids = "", names = "", path] =
+    /^(\d+) ([0-9a-f]+) (\d+)[^\s,]*(?:,(\S*))? (\d+:\d+) (.*?) (\/.*)$/s.exec(line) ?? [];
   if (path === undefined) throw new Error("stat printed an unexpected line");
   const bits = Number.parseInt(hex, 16);
   const named = names.split(":").map((name, index) => (name === "UNKNOWN" ? ids.split(":")[index] : name));
   const owner = ownerName.safeParse(named.join(":")).data ?? ids;
   const mode = (bits & 0o7777).toString(8).padStart(4, "0");
-  return [path, { bytes: Number(bytes), type: bits >> 12, owner, mode, changedAtSeconds: Number(time) }] as const;
+  const times = { changedAtSeconds: Number(time), modifiedAtSeconds: Number(modified) };
+  return [path, { bytes: Number(bytes), type: bits >> 12, owner, mode, ...times }] as const;
 }
 
 function describeFile(
@@ -102,9 +115,11 @@ function describeFile(
   const stat = output.attributes.get(path);
   const declared = request.declared[path];
   if (output.missing.has(path)) return { state: "missing" };
+  // Only the label of a manifest is read here.
+  if (stat === undefined && output.labels.has(path) && !request.depths.has(path)) return { state: "present" };
   if (stat === undefined) return unknown(output.problems.get(path) || "it changed during the probe");
   if (path.includes("\uFFFD")) return unknown("its name is not valid UTF-8");
-  const { bytes, type, ...attributes } = stat;
+  const { bytes, type, modifiedAtSeconds: _modified, ...attributes } = stat;
   if (isMask(path, output.targets.get(path), declared)) return { state: "missing" };
   if (type !== regularFile) return { state: "not-a-file", detail: fileTypes[type] ?? "a device", ...attributes };
   const depth = request.depths.get(path) ?? "text";
@@ -153,14 +168,19 @@ function isMask(path: string, target: string | undefined, declared: FileDeclarat
   return isAbsent && path.endsWith(".service") && target === "/dev/null";
 }
 
+function recordsOfReader(service: string, records: readonly ProbeRecord[]): readonly ProbeRecord[] {
+  const start = records.findIndex(([key, name]) => key === "reader" && name === service);
+  const end = records.findIndex(([key], index) => index > start && (key === "reader" || key === "end"));
+  return records.slice(start, end);
+}
+
 function describeReader(
   service: string,
   records: readonly ProbeRecord[],
   hasLostUnit: boolean,
 ): FilesObservation["readers"][number] {
-  const start = records.findIndex(([key, name]) => key === "reader" && name === service);
-  const end = records.findIndex(([key], index) => index > start && (key === "reader" || key === "end"));
-  const read = (key: string) => valuesOf(records.slice(start, end), key)[0]?.join(" ");
+  const shown = recordsOfReader(service, records);
+  const read = (key: string) => valuesOf(shown, key)[0]?.join(" ");
   const reload = read("NeedDaemonReload");
   if (reload === undefined) throw new Error(`systemctl did not report on ${service}`);
   const isRunning = Number(read("MainPID")) > 0;
@@ -168,7 +188,7 @@ function describeReader(
     service,
     ...knownFields({
       version: chooseVersion(
-        valuesOf(records.slice(start, end), "version").map(([line]) => decodeText(line)),
+        valuesOf(shown, "version").map(([line]) => decodeText(line)),
         hasLostUnit,
       ),
       startedAtSeconds: isRunning ? parseTimestamp(read("ExecMainStartTimestamp") ?? "") : undefined,

@@ -1,5 +1,5 @@
 // Parses the leftovers that the probe script found on a node. These are empty directories that a DirectoryOrCreate hostPath created,
-// and staged (temporary) files from an interrupted step.
+// staged (temporary) files from an interrupted step, and the declaration's references to files that are gone.
 
 import { decodeText, recordsOf } from "../../core/probe-output";
 import type { NodeLeftover } from "../observation";
@@ -12,7 +12,7 @@ import type { NodeLeftover } from "../observation";
 export function parseNodeLeftovers(stdout: string, declaredText: string): NodeLeftover[] {
   return recordsOf(stdout)
     .flatMap(([kind, value]): NodeLeftover[] => {
-      if (kind !== "empty-directory" && kind !== "staged-file") return [];
+      if (kind !== "empty-directory" && kind !== "staged-file" && kind !== "missing-input") return [];
       const path = decodeText(value);
       if (path === "") throw new Error("the probe reported an empty path");
       return kind === "empty-directory" && declaredText.includes(path) ? [] : [{ kind, path }];

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { type Disturbance, onNode } from "../../core/disturbance";
 import { knownFields } from "../../core/known-fields";
 import type { ObservedFile } from "../files/observation";
-import { type FileRecordNote, recordDirectory, recordPath } from "../files/record";
+import { copyDirectory, type FileRecordNote, recordDirectory, recordPath } from "../files/record";
 import type { NodeWorld } from "../simulated-node";
 import { diskOf, fileAt, nodeSeconds, withDisk } from "../world/disk";
 import { archiveName } from "../world/manifest-files";
@@ -37,13 +37,8 @@ export function asObserved({ state, sha256 }: ObservedFile): FileChangeStep["exp
   return sha256 === undefined ? { state } : { state, sha256 };
 }
 
-/** Only root can enter this directory. It mirrors the node's directories, because many files have the same name. */
-function privateDirectory({ archiveDirectory }: FileChangeStep): string {
-  return join(archiveDirectory, "files");
-}
-
 export function archiveOf(step: FileChangeStep): string {
-  return dirname(join(privateDirectory(step), step.path));
+  return dirname(join(copyDirectory(step.archiveDirectory), step.path));
 }
 
 /** Returns the variables of templates/nodes/parts/file-change.hbs and write-record.hbs. */
@@ -53,7 +48,7 @@ export function fileChangeVariables(step: FileChangeStep) {
     expectsFile: step.expected.state === "present",
     expectedSha256: step.expected.sha256,
     archiveRoot: step.archiveDirectory,
-    privateDirectory: privateDirectory(step),
+    privateDirectory: copyDirectory(step.archiveDirectory),
     archiveDirectory: archiveOf(step),
     fileName: basename(step.path),
     recordDirectory: recordDirectory(step.archiveDirectory),

@@ -1,4 +1,4 @@
-// The step that sets the owner or mode of a declared file. Its content and modification time stay.
+// The step that sets the owner, mode or SELinux label of a declared file. Its content and modification time stay.
 
 import { knownFields } from "../../core/known-fields";
 import { quoteWord } from "../../core/quote";
@@ -11,6 +11,8 @@ export interface SetFileAttributesStep extends FileStep<"setFileAttributes"> {
   /** user:group */
   readonly owner?: string;
   readonly mode?: string;
+  /** An SELinux type. */
+  readonly label?: string;
 }
 
 export const setFileAttributes: NodeStepKind<SetFileAttributesStep, "setFileAttributes"> = {
@@ -20,20 +22,29 @@ export const setFileAttributes: NodeStepKind<SetFileAttributesStep, "setFileAttr
   subject: (step) => step.path,
   disturbs: disturbsFile,
   describe: (step) => `set ${attributesText(step)} on ${step.path}`,
-  variables: (step) => ({ owner: step.owner, mode: step.mode, change: `${attributesText(step)} on ${step.path}` }),
+  variables: (step) => ({
+    owner: step.owner,
+    mode: step.mode,
+    label: step.label,
+    change: `${attributesText(step)} on ${step.path}`,
+  }),
   guide: (step) => ({
     title: `Set ${attributesText(step)} on ${step.path}`,
     expected: noOutputExpected,
-    verification: { command: `stat -L -c '%U:%G %04a' ${quoteWord(step.path)}`, shows: attributesText(step) },
+    verification: {
+      command: `stat -L -c '%U:%G %04a${step.label === undefined ? "" : " %C"}' ${quoteWord(step.path)}`,
+      shows: attributesText(step),
+    },
     stop: stopOnError,
   }),
-  act(world, { node, path, owner, mode }) {
+  act(world, { node, path, owner, mode, label: type }) {
     const file = fileAt(world, node, path);
     if (file.state !== "present") return { world, error: `refused: ${path} does not exist` };
-    return { world: setAttributes(world, node, path, knownFields({ owner, mode })) };
+    const label = file.label && type !== undefined ? { ...file.label, type } : undefined;
+    return { world: setAttributes(world, node, path, knownFields({ owner, mode, label })) };
   },
 };
 
-function attributesText({ owner, mode }: SetFileAttributesStep): string {
-  return [owner && `owner ${owner}`, mode && `mode ${mode}`].filter(Boolean).join(" and ");
+function attributesText({ owner, mode, label }: SetFileAttributesStep): string {
+  return [owner && `owner ${owner}`, mode && `mode ${mode}`, label && `label ${label}`].filter(Boolean).join(" and ");
 }

@@ -33,6 +33,8 @@ export interface WriteFileStep extends FileChangeStep<"writeFile"> {
   readonly owner?: string;
   /** Default: that of the old file. A new file is private unless it is text without credentials. */
   readonly mode?: string;
+  /** An SELinux type. Default: that of the old file, or else the policy's. */
+  readonly label?: string;
   /** Set if the step only corrects etcd's membership settings. A second write with the declared content follows. */
   readonly isInterim?: true;
 }
@@ -60,6 +62,7 @@ export const writeFile: NodeStepKind<WriteFileStep, Effect> = {
       target: "old",
       owner,
       mode,
+      label: step.label,
       newFileMode: newFileMode(step),
       textParts,
       textFormat: textParts.map(() => "%s").join("\\000"),

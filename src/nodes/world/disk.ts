@@ -49,7 +49,7 @@ export function setAttributes<W extends NodeWorld>(
   world: W,
   name: string,
   path: string,
-  attributes: Pick<DiskFile, "owner" | "mode">,
+  attributes: Pick<DiskFile, "owner" | "mode" | "label">,
 ): W {
   const file = fileAt(world, name, path);
   if (file.state !== "present") return world;

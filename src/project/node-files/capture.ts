@@ -5,8 +5,10 @@ import { join } from "node:path";
 import { withProvenEncryption } from "../../control-plane/capture/encryption";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { skippedFiles } from "../../control-plane/discover/files";
+import { listLeftOutFiles } from "../../control-plane/discover/left-out-files";
 import { describeDamage } from "../../control-plane/plan/changes/file-changes";
 import { captureFiles } from "../../control-plane/plan/changes/file-versions";
+import { noteHostsTemplate } from "../../control-plane/plan/changes/other-writers";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { type JsonObject, mapValues } from "../../core/json";
@@ -90,8 +92,32 @@ export async function captureTree(
     skipped: [...skipped, ...withheld.map((path) => `${describeWithheld(path)}; ${withheldStep}`)],
     notes: [
       `files: ${countText(count, "file")}, declared${crypter === undefined ? "" : `; encrypted: ${sensitive.join(", ")}`}`,
+      ...describeUnprotected(searched, found, (path) => isIgnored(before.index, path)),
       ...doubts,
       ...broken.map((name) => `files: none declared for ${name}; after its repair, run \`quorate capture --update\``),
     ],
   };
+}
+
+/** Names the other writers, and counts the named files that are not declared. */
+function describeUnprotected(
+  { controlPlane, observations }: SearchedNodes,
+  found: Readonly<Record<string, DeclaredFiles>>,
+  isIgnoredPath: (path: string) => boolean,
+): readonly string[] {
+  const written = Object.entries(found).flatMap(([name, files]) => {
+    const node = observedNode(observations, name);
+    return [
+      ...Object.entries(files).flatMap(([path, file]) =>
+        "writtenBy" in file
+          ? `${path} is written by ${file.writtenBy}, so \`up\` restores it only if it is damaged`
+          : [],
+      ),
+      ...(node ? noteHostsTemplate(node, files) : []).map(({ cause, nextStep }) => `${cause}; ${nextStep}`),
+    ];
+  });
+  const leftOut = listLeftOutFiles(controlPlane, observations, found, isIgnoredPath);
+  const count = new Set(leftOut.map(({ path }) => path)).size;
+  const listing = `${countText(count, "named file")} left out; \`quorate capture --update --preview-only\` gives the reasons`;
+  return [...new Set(written), ...(count === 0 ? [] : [listing])].map((line) => printable(`files: ${line}`));
 }

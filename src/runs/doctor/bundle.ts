@@ -62,7 +62,7 @@ function withoutFileText(this: object, key: string, value: unknown): unknown {
   // A record's digests cover the declared files and manifests. The field is required, so it stays.
   if (key === "digest" && typeof value === "string" && (isOfFile || Object.keys(this).every(isManifestField)))
     return "[secret]";
-  return (key === "text" || key === "sha256") && isOfFile ? undefined : value;
+  return ["text", "sha256", "template"].includes(key) && isOfFile ? undefined : value;
 }
 
 /** Writes the archive, readable only by its owner. @throws RecoveryError "input" if it cannot be written. */

@@ -44,6 +44,10 @@ export const changeTruths: Readonly<Record<ChangeReason, IsGiven>> = {
       ([path, file]) =>
         file.kind === "configuration" && (file.absent === true || fileAt(world, node, path).text !== file.content),
     ),
+  "file-has-other-writer": (world, node) =>
+    Object.values(world.nodes[node]?.disk?.files ?? {}).some(
+      (file) => (file.writtenBy ?? file.changedBack) !== undefined,
+    ),
   "rollback-needs-consent": (_world, _node, { lastApplied }) => lastApplied !== undefined,
   // A newer version on any node also justifies this refusal. If that member does not respond, the planner cannot confirm that the cluster
   // version is still the old one.

@@ -2,7 +2,7 @@
 // observe everything, for example the files named in a Pod's flags. The copy assumes that whatever was not observed fits the declaration.
 // A rehearsal (a simulated run of the repair) checks that the copy matches the live nodes before it uses the copy.
 
-import type { Plan } from "../../control-plane/control-plane-plan";
+import type { Drift, Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { checkedMove } from "../../control-plane/plan/machines/moved-machine";
 import { type JsonObject, mapValues } from "../../core/json";
@@ -59,7 +59,14 @@ export function copyNodes(
       ? observations.reduce(copyData, served)
       : observations.reduce(copyMemberVersion, withMembers(served, etcd));
   const filled = observations.reduce((next, node) => copyFiles(next, controlPlane, node, plan), joined);
-  return observations.reduce(copyMachine, observations.reduce(copyCertificates, filled));
+  return observations.reduce(copyMachine, observations.reduce(copyCertificates, plan.drifts.reduce(copyInput, filled)));
+}
+
+/** The plan leaves out the missing files that its steps bring back. */
+function copyInput(world: World, drift: Drift): World {
+  if (drift.kind !== "file-missing" || drift.namedBy === undefined) return world;
+  const { missingInputs = [] } = nodeOf(world, drift.node);
+  return withNode(world, drift.node, { missingInputs: [...missingInputs, drift.path] });
 }
 
 /** Returns the declared Pod. For etcd, adds the membership flags found on the node. */

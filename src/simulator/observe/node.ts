@@ -194,7 +194,8 @@ function observeBareMember(
   };
 }
 
-function observeResidue({ files, staged, manifests, manifestDirectory }: SimulatedNode): NodeLeftover[] {
+function observeResidue(node: SimulatedNode): NodeLeftover[] {
+  const { files, staged, manifests, manifestDirectory, missingInputs = [] } = node;
   const parent = manifestDirectory.slice(0, manifestDirectory.lastIndexOf("/"));
   // A path that any manifest mentions, even by mistake, is in use and is not a leftover.
   const mentioned = JSON.stringify(Object.values(manifests).map((file) => file.content));
@@ -203,6 +204,7 @@ function observeResidue({ files, staged, manifests, manifestDirectory }: Simulat
   );
   return [
     ...directories.map((path): NodeLeftover => ({ kind: "empty-directory", path })),
+    ...missingInputs.map((path): NodeLeftover => ({ kind: "missing-input", path })),
     ...Object.keys(staged).map((path): NodeLeftover => ({ kind: "staged-file", path })),
   ].sort((a, b) => (a.path < b.path ? -1 : 1));
 }

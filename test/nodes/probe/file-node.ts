@@ -21,6 +21,8 @@ export class FileNode {
 
   constructor() {
     this.write("tools/systemctl", systemctl, 0o755);
+    // The test machine's own packages are no part of the node.
+    for (const tool of ["dpkg-query", "rpm", "getenforce"]) this.write(`tools/${tool}`, "#!/bin/sh\nexit 1\n", 0o755);
     this.write("session/lease", "");
   }
 

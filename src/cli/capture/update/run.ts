@@ -8,6 +8,7 @@ import { listAdoptedFiles } from "../../../control-plane/capture/files";
 import { findVerifiedNodes } from "../../../control-plane/capture/verified";
 import { withApiChecks } from "../../../control-plane/converge/api-checks";
 import { observeAll } from "../../../control-plane/converge/round";
+import { listLeftOutFiles } from "../../../control-plane/discover/left-out-files";
 import { advice, allWorded, quorate } from "../../../core/advice";
 import { acceptedField, unusedIdNotes } from "../../../core/consent/ids";
 import { countText } from "../../../core/count";
@@ -43,7 +44,7 @@ import {
 } from "../../context";
 import type { AcceptOptions } from "../../options/accept";
 import { captureAdoption } from "./adoption";
-import { countFileChanges, keptFileFindings, keptFindings, renderDiff, renderFinding } from "./text";
+import { countFileChanges, keptFileFindings, keptFindings, renderDiff, renderFinding, renderLeftOut } from "./text";
 
 export interface UpdateOptions extends LocationOptions, AcceptOptions {
   /** If false, only the manifests are updated. */
@@ -96,6 +97,8 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
     const matching = findings.filter((finding) => finding.severity === severity);
     if (matching.length > 0) print(title, ...matching.flatMap(renderFinding), "");
   }
+  const leftOut = resources.flatMap((resource) => resource.leftOut);
+  if (options.previewOnly === true) print(...renderLeftOut(leftOut));
   if (accepted.length > 0) print(...renderAccepted(accepted), "");
   if (edits.length > 0) print("Files:", ...edits.map(({ action, file }) => `  ${action} ${file}`), "");
 
@@ -120,7 +123,7 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
       ...(adoptedFiles.length > 0 && { files: adoptedFiles }),
       etcdVersion,
     }));
-    const details = { isWritten, changes, kept, files: edits };
+    const details = { isWritten, changes, kept, ...(leftOut.length > 0 && { leftOut }), files: edits };
     const about = `${stack.name} of ${stack.project.name}`;
     context.stdout.write(
       renderResult(
@@ -219,6 +222,9 @@ async function compare(
   const shown = {
     adopted,
     adoptedFiles,
+    leftOut: stored
+      ? listLeftOutFiles(controlPlane, observations, update.nodeFiles.files, stored.origin.isIgnored)
+      : [],
     kept: [
       ...update.kept,
       ...allWorded(

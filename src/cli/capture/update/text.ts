@@ -3,6 +3,7 @@
 import type { AdoptedPod, DeclarationUpdate } from "../../../control-plane/capture/declaration";
 import type { AdoptedFile } from "../../../control-plane/capture/files";
 import type { KeptFile } from "../../../control-plane/capture/node-files";
+import type { LeftOutNodeFile } from "../../../control-plane/discover/left-out-files";
 import { type Advice, advice, quorate } from "../../../core/advice";
 import { type Finding, fault, note } from "../../../core/finding";
 import { findingLines } from "../../../core/finding-text";
@@ -29,6 +30,17 @@ export function renderDiff({
     ...[...nodesByEntry].map(([entry, nodes]) => `  ${nodes.join(", ")}: ${entry}`),
     ...(etcdVersion === undefined ? [] : ["  etcd", ...changeLines("version", etcdVersion.from, etcdVersion.to)]),
   ];
+}
+
+/** Lists the named files that are not declared. Nodes with the same reason share a line. */
+export function renderLeftOut(files: readonly LeftOutNodeFile[]): readonly string[] {
+  const nodesByLine = new Map<string, readonly string[]>();
+  for (const { node, path, reason, mustExist } of files) {
+    const line = printable(`${path}: ${reason}${mustExist ? "; only its existence is checked" : ""}`);
+    nodesByLine.set(line, [...(nodesByLine.get(line) ?? []), node]);
+  }
+  const lines = [...nodesByLine].map(([line, nodes]) => `  ${nodes.join(", ")}: ${line}`);
+  return lines.length === 0 ? [] : ["Named files that are not declared:", ...lines, ""];
 }
 
 function fileEntry({ node, path, action, changes }: AdoptedFile) {

@@ -17,16 +17,17 @@ import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
 import { describeFileDrift, type FileDrift } from "../../../nodes/files/drift";
 import { parseFile } from "../../../nodes/files/formats";
-import { isUnitFile, observedFile, readerStart, readersOf, withoutUnitSuffix } from "../../../nodes/files/readers";
-import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
+import { isUnitFile, observedFile, readerStart } from "../../../nodes/files/readers";
+import { type ObservedNode, observedNode } from "../../../nodes/observation";
+import { hasFailingReader } from "../../../nodes/plan/failing-readers";
 import { diffFiles, isAlteredProgram } from "../../../nodes/plan/file-drift";
-import { podEvidence } from "../../../nodes/plan/pod-health";
 import { allKeyStates, keyStatesOf, mayOverwrite } from "../keys/states";
 import { IgnoredParts } from "../scope/ignored-parts";
 import { appliedVersions, entryPath, fileFacts, liveDigest } from "./applied-files";
 import { isNewer, liveVersions, unknownVersion, unknownVersions } from "./file-versions";
 import type { Comparison } from "./live-changes";
 import { followsMembers } from "./member-references";
+import { refuseRewritten } from "./other-writers";
 
 export interface ReaderUpgrade {
   readonly reader: string;
@@ -72,17 +73,6 @@ export function describeDamage(node: ObservedNode, path: string): string | undef
   return parsed?.kind === "invalid" ? parsed.reason : undefined;
 }
 
-/** A stopped service does not count, because a package upgrade stops it too. */
-function hasFailingReader(node: ObservedNode, file: FileDeclaration): boolean {
-  const failing = (valueIn(node.services) ?? []).filter(
-    ({ state, restarts = 0 }) => state === "failed" || state === "missing" || (state === "starting" && restarts > 0),
-  );
-  return (
-    failing.some(({ name }) => readersOf(file).includes(withoutUnitSuffix(name))) ||
-    (file.pods ?? []).some((pod) => podEvidence(node, pod) !== undefined)
-  );
-}
-
 export function refuseFileReversals(comparison: Comparison): readonly HeldFile[] {
   const ignored = new IgnoredParts(comparison.controlPlane);
   return Object.entries(comparison.controlPlane.nodes).flatMap(([name, declared]) => {
@@ -100,7 +90,18 @@ export function refuseFileReversals(comparison: Comparison): readonly HeldFile[]
       const file = declared.files?.[entryPath(drift)];
       const isOfContent = drift.kind !== "file-attributes" && !ignored.hasDrift(drift);
       const isText = file?.kind === "configuration" || file?.kind === "shared";
-      return isText && isOfContent ? (refuseReversal(node, drift, file, comparison, damaged) ?? []) : [];
+      if (!isText || !isOfContent) return [];
+      const rewritten = describeDamage(node, drift.path) === undefined ? refuseRewritten(node, drift, file) : undefined;
+      const refusal = refuseReversal(node, drift, file, comparison, damaged) ?? rewritten;
+      if (refusal === undefined) return [];
+      const why = refusal === rewritten ? "another program writes it" : "the declared file may no longer suit the node";
+      const blocker = comparison.consents.ask(refusal, {
+        kind: "revert-file",
+        where: name,
+        facts: fileFacts(node, drift.path, file),
+        summary: `revert ${drift.path}, although ${why}`,
+      });
+      return blocker === undefined ? [] : [{ node: name, path: drift.path, blocker }];
     });
   });
 }
@@ -123,7 +124,7 @@ function refuseReversal(
   file: FileDeclaration,
   comparison: Comparison,
   damagedReaders: readonly string[],
-): HeldFile | undefined {
+): ChangeBlocker | undefined {
   const { path } = drift;
   const upgrades = file.kind === "shared" ? [] : findUpgrades(node, entryPath(drift), file, comparison);
   const versions = [
@@ -145,7 +146,7 @@ function refuseReversal(
       : "it names the cluster's current nodes; refusing to revert it because the declared file names others";
   const update = { kind: "update-declaration" } as const;
   const canUpdate = !isDamaged && !isFailing;
-  const refusal: ChangeBlocker = {
+  return {
     reason: "file-changed-by-upgrade",
     where: node.node,
     message: `node ${node.node}: ${describeFileDrift(drift)}, and ${why}`,
@@ -153,14 +154,6 @@ function refuseReversal(
       ? advice`to keep it, run ${commandFor(update)}`
       : advice`correct the file on the node, and run ${quorate("capture", "--update")}`,
   };
-  const summary = `revert ${path}, although the declared file may no longer suit the node`;
-  const blocker = comparison.consents.ask(refusal, {
-    kind: "revert-file",
-    where: node.node,
-    facts: fileFacts(node, path, file),
-    summary,
-  });
-  return blocker && { node: node.node, path, blocker };
 }
 
 /** Returns the held files and the rotated keys. A replaced CA or service account key is not among them: it is a fault until accepted. */

@@ -7,6 +7,7 @@ import type { FileDeclaration } from "../../../nodes/files/declaration";
 import { describeFileDrift, type FileDrift, fileProblem } from "../../../nodes/files/drift";
 import { diffFile, isMembershipChange } from "../../../nodes/files/formats";
 import { mergeHosts } from "../../../nodes/files/formats/hosts";
+import { findWantedType, policyLabel } from "../../../nodes/files/labels";
 import { isUnitFile, observedFile, readersOf } from "../../../nodes/files/readers";
 import type { FileRecord } from "../../../nodes/files/record";
 import type { LastApplied } from "../../../nodes/live-change";
@@ -69,7 +70,7 @@ export function wantedChanges(
     .filter((drift) => drift.kind === "file-attributes" && !writes.some(({ path }) => path === drift.path))
     .map((drift): FileChange => {
       const { node, path, readers } = drift;
-      const settings = { ...attributesOf(declaredAt(at, path)), ...sideEffectOf(at, readers) };
+      const settings = { ...attributesOf(at, path), ...sideEffectOf(at, readers) };
       const step = { kind: "setFileAttributes", node, path, ...reasonOf(drift), ...settings } as const;
       return { path, step, readers, restart: [], atRisk: [] };
     });
@@ -185,7 +186,7 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
           source,
           ...knownFields({ isInterim: write.isInterim }),
           ...(isNewSecret && { mode: "0600" }),
-          ...attributesOf(file),
+          ...attributesOf(at, path),
         };
   return { path, step, readers, restart, atRisk: valuable(at, working) };
 }
@@ -210,6 +211,12 @@ export function valuable(at: FileNode, working: readonly string[]): readonly str
   return hasLostPods ? working.filter((name) => !runsPods(name)) : working;
 }
 
-function attributesOf(file: FileDeclaration | undefined) {
-  return file === undefined || file.kind === "shared" ? {} : knownFields({ owner: file.owner, mode: file.mode });
+/** A file that is there keeps its label, unless that is wrong. */
+function attributesOf(at: FileNode, path: string) {
+  const entry = declaredAt(at, path);
+  const { owner, mode, label } = (entry?.kind === "shared" ? undefined : entry) ?? {};
+  const live = observedFile(at.node, path);
+  if (live?.state === "present") return knownFields({ owner, mode, label: findWantedType(live, label) });
+  const hasLabels = valueIn(at.node.files)?.files.some((file) => file.label !== undefined);
+  return knownFields({ owner, mode, label: hasLabels && label !== policyLabel ? label : undefined });
 }

@@ -12,6 +12,7 @@ import { aboutNode, type Blocker } from "../../control-plane-plan";
 import { declaredAt, type FileChange, isEncryptionFile } from "./changes";
 import { type FileNode, hasLostPeers, isPod, isWorking, memberOf, runsPods, statusOf } from "./components";
 import { isStillDeclared } from "./manifests";
+import { isMissingInput } from "./missing-inputs";
 
 export function unreadBlockers({ node, declared }: Pick<FileNode, "node" | "declared">): readonly Blocker[] {
   return unreadFiles(node, declared).map((what) => ({
@@ -141,7 +142,9 @@ export function refuseUnloadable(
         "etcd must restart to load it, and its quorum cannot be checked",
         advice`declare ${configKey("etcd")}, then run ${quorate("up")}`,
       );
-    const lost = isWorking(at, reader) ? lostFilesOf(at, reader).find((other) => !isRepaired(other)) : undefined;
+    const unrepaired = isWorking(at, reader) ? lostFilesOf(at, reader).find((own) => !isRepaired(own)) : undefined;
+    const input = at.drifts.filter(isMissingInput).find(({ readers }) => readers.includes(reader))?.path;
+    const lost = input ?? unrepaired;
     if (lost !== undefined)
       return refuse(
         `${reader} must restart to load it, and may not start without ${lost}`,

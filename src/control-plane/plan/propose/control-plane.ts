@@ -9,6 +9,7 @@ import type { NodeDrift } from "../../../nodes/drift";
 import { type NodeObservation, type ObservedNode, observedNode } from "../../../nodes/observation";
 import { planClientRestarts } from "../../../nodes/plan/api-health";
 import { declaredPods, diffNode, manifestOf, noteNode } from "../../../nodes/plan/drift";
+import { noteLabels } from "../../../nodes/plan/file-drift";
 import { assessPodHealth } from "../../../nodes/plan/pod-health";
 import { planRegistration } from "../../../nodes/plan/registration";
 import { planNode } from "../../../nodes/plan/steps";
@@ -20,9 +21,11 @@ import { withBootCondition } from "../boot/condition";
 import { checkEtcdBoot } from "../boot/guard";
 import { type Admit, withKnownCauses } from "../causes/known-causes";
 import { type CertificatePlan, isEtcdRenewal, planCertificates } from "../certificates";
+import { noteOtherWriters } from "../changes/other-writers";
 import { consentsOf } from "../consents";
 import { withFileChanges } from "../files/etcd-side";
 import { withEarlierReaders } from "../files/loaded";
+import { findMissingInputs, isMissingInput, missingInputBlocker } from "../files/missing-inputs";
 import { type FileLimits, type NodeFilePlan, planFiles, withDeferredFiles } from "../files/rollout";
 import type { History } from "../history";
 import { applyLockRules, applyNodeRules, applyQuorumRules, applyRenewalRules } from "../holds/apply";
@@ -36,6 +39,7 @@ import {
   withoutEtcdData,
 } from "../machines/node-blockers";
 import { resetBlockers } from "../machines/reset-node";
+import { IgnoredParts } from "../scope/ignored-parts";
 import { afterRenewal, type EtcdGuard, type EtcdPlanner, guardEtcd, joinEtcd, noHistory, unreadyNodes } from "./etcd";
 import { revivesKubelet } from "./harmless-steps";
 import { checkMemberUnit } from "./member-unit";
@@ -63,17 +67,17 @@ export function planControlPlane(
     const node = observedNode(observations, name);
     return node && checkMemberUnit(controlPlane, node);
   });
+  const renewals = mapValues(controlPlane.nodes, (_declared, name) =>
+    planCertificates(controlPlane, name, observations, history, fileLimits.consents),
+  );
   const drifts = mapValues(controlPlane.nodes, (declared, name) => {
     const node = observedNode(observations, name);
     if (node === undefined) return [];
     const own = diffNode(node, declared, controlPlane.containerStartTimeoutSeconds).map((drift) =>
       withEarlierReaders(drift, node, declared, history.lastApplied),
     );
-    return [...own, ...(units[name]?.drifts ?? [])];
+    return [...own, ...findMissingInputs(node, declared, renewals[name]?.steps), ...(units[name]?.drifts ?? [])];
   });
-  const renewals = mapValues(controlPlane.nodes, (_declared, name) =>
-    planCertificates(controlPlane, name, observations, history, fileLimits.consents),
-  );
   const machines = mapValues(controlPlane.nodes, (_declared, name) =>
     checkNewMachine(controlPlane, name, observations),
   );
@@ -183,8 +187,12 @@ function planOne(
   const pause = isCovered
     ? { canBootEtcd: true, blockers: [] }
     : checkEtcdBoot(observation, declared, drifts, [...writes, ...loads, ...renewals, ...clientRestarts]);
+  const inputs = drifts.filter(isMissingInput).filter((input) => !new IgnoredParts(controlPlane).hasDrift(input));
+  // The refusal for a lost or foreign PKI covers each of its files.
+  const isExplained = machineBlockers.length + (renewal?.blockers.length ?? 0) > 0;
   const blockers = [
     ...machineBlockers,
+    ...(isExplained ? [] : inputs.map(missingInputBlocker)),
     ...unknownBlockers(pause.blockers.length === 0 ? observation : withoutEtcdData(observation), declared),
     ...unknownServices(observation, declared),
     ...lockBlockers(observation),
@@ -201,7 +209,7 @@ function planOne(
     ...planRegistration(name, drifts, machine !== undefined, controlPlane.containerStartTimeoutSeconds),
     ...endings,
   ];
-  const keptRunning = files?.keptRunning ?? [];
+  const keptRunning = [...(files?.keptRunning ?? []), ...inputs.flatMap(({ readers }) => readers)];
   const facts = { observation, machineBlockers, keptRunning, consents, canBootEtcd: pause.canBootEtcd, guard };
   const allowed = applyNodeRules(wanted, facts);
   const guarded = (step: NodeStep) =>
@@ -214,7 +222,14 @@ function planOne(
     steps,
     blockers: [...blockers, ...(renewal?.blockers ?? []), ...allowed.blockers],
     problems: failingPods(controlPlane, declared, observation, steps),
-    notes: [...(machine?.notes ?? []), ...noteNode(observation, declared), ...unitNotes, ...notes],
+    notes: [
+      ...(machine?.notes ?? []),
+      ...noteNode(observation, declared),
+      ...noteOtherWriters(observation, declared),
+      ...noteLabels(observation, declared),
+      ...unitNotes,
+      ...notes,
+    ],
   };
 }
 

@@ -79,7 +79,7 @@ export class IgnoredParts {
       if (declared.files === undefined) return declared;
       const files = mapValues(declared.files, (file, path) => {
         const isIgnored = (key: string) =>
-          ["owner", "mode"].includes(key) && this.has("nodes", node, "files", path, key);
+          ["owner", "mode", "label"].includes(key) && this.has("nodes", node, "files", path, key);
         return Object.fromEntries(Object.entries(file).filter(([key]) => !isIgnored(key))) as typeof file;
       });
       return { ...declared, files };

@@ -5,23 +5,17 @@ import { mapStrings } from "../../../core/json";
 import { digestOf } from "../../live-change";
 import { mayHoldCredential } from "../credentials";
 import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../declaration";
-import {
-  contentChecksum,
-  entryChecksum,
-  entryDigest,
-  entryName,
-  isEntryAsCaptured,
-  isTextAsCaptured,
-  secretChecksumName,
-} from "./checksums";
+import { entryChecksum, entryDigest, entryName, isEntryAsCaptured, isTextAsCaptured } from "./checksums";
 import { fillText, templateMakers } from "./template";
 import {
+  contentChecksum,
   contentName,
   contentNameFor,
   entriesOf,
   type FileIndex,
   type FileTree,
   fillEntry,
+  secretChecksumName,
   type TreeNode,
 } from "./tree";
 

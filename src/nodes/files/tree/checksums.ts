@@ -4,7 +4,7 @@ import { type JsonValue, sortKeys } from "../../../core/json";
 import { digestOf } from "../../live-change";
 import type { FileDeclaration } from "../declaration";
 import { fillText, templateMakers } from "./template";
-import { contentName, contentNameFor, entriesOf, type FileTree, type TreeNode } from "./tree";
+import { contentChecksum, contentName, contentNameFor, entriesOf, type FileTree, type TreeNode } from "./tree";
 
 /** Identifies the fields of an entry that a capture can replace with the node's values. */
 export function entryDigest(file: FileDeclaration): string {
@@ -25,15 +25,6 @@ export function entryDigest(file: FileDeclaration): string {
 
 export function entryName(path: string, node?: string): string {
   return `${contentName(path, node)} (entry)`;
-}
-
-/** A secret's checksum is a secret too, because it would confirm a guessed password. */
-export function secretChecksumName(name: string): string {
-  return `${name} (checksum)`;
-}
-
-export function contentChecksum({ index, contents }: FileTree, name: string): string | undefined {
-  return contents[secretChecksumName(name)] ?? index.checksums[name];
 }
 
 export function entryChecksum({ index: { checksums } }: FileTree, path: string, node: string): string | undefined {

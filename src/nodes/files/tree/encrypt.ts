@@ -1,8 +1,8 @@
 // Finds the contents of a tree that hold a credential in plain text, and turns them into secrets.
 
 import { mayHoldCredential } from "../credentials";
-import { secretChecksumName } from "./checksums";
 import type { FileTree } from "./tree";
+import { secretChecksumName } from "./tree";
 
 export function plainContents({ contents, secrets }: FileTree): readonly string[] {
   return Object.keys(contents).filter(

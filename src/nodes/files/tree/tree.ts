@@ -4,6 +4,7 @@ import { isIP } from "node:net";
 import { z } from "zod";
 import { type JsonObject, mapStrings, objectAt, textAt } from "../../../core/json";
 import { hostOfUrl } from "../../../core/url";
+import { digestOf } from "../../live-change";
 import { absolutePath } from "../../names";
 import type { TemplateNode } from "../../pod-template";
 import { isControlPlaneRole } from "../../role";
@@ -62,6 +63,15 @@ export function contentNameFor({ contents }: FileTree, path: string, node: strin
   return contentName(path, Object.hasOwn(contents, contentName(path, node)) ? node : undefined);
 }
 
+/** A secret's checksum is a secret too, because it would confirm a guessed password. */
+export function secretChecksumName(name: string): string {
+  return `${name} (checksum)`;
+}
+
+export function contentChecksum({ index, contents }: FileTree, name: string): string | undefined {
+  return contents[secretChecksumName(name)] ?? index.checksums[name];
+}
+
 export function needsContent(file: FileDeclaration): boolean {
   return file.kind === "configuration" && file.absent !== true && file.content === undefined;
 }
@@ -97,7 +107,12 @@ export function filesOf(tree: FileTree, node: TreeNode): DeclaredFiles | undefin
       ...(needsContent(entry) && { content }),
       ...(needsFingerprint(entry) && { fingerprint: content }),
     };
-    return [path, fillEntry({ ...entry, ...stored } as FileDeclaration, node)];
+    const file = fillEntry({ ...entry, ...stored } as FileDeclaration, node);
+    if (file.kind !== "configuration" || file.writtenBy === undefined) return [path, file];
+    // The owner's edit must show as drift, also in a file that is otherwise left to its writer.
+    const checksum = contentChecksum(tree, contentNameFor(tree, path, node.name));
+    const { writtenBy: _writer, ...edited } = file;
+    return [path, checksum === undefined || checksum === digestOf([content ?? ""]) ? file : edited];
   });
   return Object.fromEntries(files);
 }
