@@ -7,6 +7,7 @@ import type { JsonObject } from "../core/json";
 import { etcdInstallationSchema } from "../etcd/installation";
 import { etcdObservationSchema } from "../etcd/observation";
 import { apiChecksSchema } from "./api/checks";
+import { type ContainerObservation, type ContainersObservation, containersSchema } from "./container-observation";
 import { diagnosticSchemas } from "./diagnostics";
 import { filesObservationSchema } from "./files/observation";
 import { installedSoftwareSchema, registrationSchema } from "./machine";
@@ -92,35 +93,6 @@ const manifestFileSchema = z.object({
   mode: z.string().describe("Octal, four digits."),
   modifiedAtSeconds: seconds,
   content: manifestContentSchema,
-});
-
-const containerSchema = z.object({
-  pod: z.string().describe("The pod name that the kubelet uses: the static pod's name followed by -<node>."),
-  namespace: z.string(),
-  name: z.string().describe("Container name within the pod."),
-  state: z.enum(["running", "waiting", "exited", "created", "unknown"]),
-  ready: z
-    .boolean()
-    .optional()
-    .describe("Readiness as reported by the kubelet. Absent if only the runtime was queried."),
-  reason: z.string().optional().describe("CrashLoopBackOff, StartError, Error, Completed, ..."),
-  message: z.string().optional().describe("The last error message, up to 2,000 characters."),
-  exitCode: z.number().int().optional(),
-  restartCount: z.number().int().optional(),
-  createdAtSeconds: seconds.optional(),
-  startedAtSeconds: seconds.optional(),
-  finishedAtSeconds: seconds.optional().describe("When the container last exited. Absent while it is running."),
-  command: z.array(z.string()).optional().describe("Arguments of the process as the runtime started it."),
-  image: z.string().optional(),
-  requestedImage: z.string().optional().describe("The image as the manifest of the container's pod spelled it."),
-  imageNames: z.array(z.string()).optional().describe("All tags and digests of the image. Empty if unknown."),
-  hostPaths: z.array(z.string()).optional().describe("The host paths that the kubelet asked to mount, sorted."),
-});
-
-const containersSchema = z.object({
-  source: z.enum(["crictl", "kubelet-api", "containerd", "simulator"]),
-  skipped: z.array(z.string()).describe("Why each preferred source was skipped, one sentence per source."),
-  containers: z.array(containerSchema),
 });
 
 const serviceSchema = z.object({
@@ -244,8 +216,7 @@ export type SectionReadings = z.infer<typeof readingsSchema>;
 export type HostObservation = z.infer<typeof hostSchema>;
 export type ManifestFile = z.infer<typeof manifestFileSchema>;
 export type ManifestContent = z.infer<typeof manifestContentSchema>;
-export type ContainerObservation = z.infer<typeof containerSchema>;
-export type ContainersObservation = z.infer<typeof containersSchema>;
+export type { ContainerObservation, ContainersObservation };
 export type ServiceObservation = z.infer<typeof serviceSchema>;
 export type EtcdDataObservation = z.infer<typeof etcdDataSchema>;
 export type NodeLeftover = z.infer<typeof residueSchema>;

@@ -54,6 +54,10 @@ const containerSchema = z.object({
   command: z.array(z.string()),
   image: z.string(),
   hostPaths: z.array(z.string()),
+  formerFiles: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe("The content's ID of each mounted file that has since been replaced on the host, by path."),
 });
 const workerSchema = z.object({
   uid: z.string(),

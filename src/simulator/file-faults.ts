@@ -14,6 +14,7 @@ import {
 import { restartService } from "../nodes/world/services";
 import { terminateProgram } from "./containers";
 import { rewriteSecrets, setEncryptionKeys } from "./encryption-keys";
+import { followRenames } from "./mounted-files";
 import { withEmptyFile, withoutPath } from "./paths";
 import { nodeOf, type World, withNode } from "./world";
 
@@ -50,13 +51,15 @@ export function applyFileFault(world: World, fault: FileFault): World {
   const { node: name } = fault;
   const { files, readers } = diskOf(world, name);
   switch (fault.kind) {
-    case "file-removed":
-      return Object.keys(files)
+    case "file-removed": {
+      const removed = Object.keys(files)
         .filter((file) => `${file}/`.startsWith(`${fault.path}/`))
         .reduce(
           (next, file) => removeFile(next, name, file),
           withNode(world, name, { files: withoutPath(nodeOf(world, name).files, fault.path) }),
         );
+      return followRenames(world, removed, name);
+    }
     case "file-emptied":
       return fault.path in files
         ? putFile(world, name, fault.path, textContent(""))

@@ -16,6 +16,7 @@ import { followCredentials } from "./credential-files";
 import { useDirectory } from "./data-directories";
 import { etcdNow, memberOn } from "./etcd-on-nodes";
 import { applyMemberEffect, followMemberFiles } from "./member-effects";
+import { followRenames } from "./mounted-files";
 import { powerOff, unreachableReason } from "./power";
 import { followRenewal } from "./renewal";
 import { type Interruption, nodeOf, record, type SimulatedNode, type World, withNode } from "./world";
@@ -125,7 +126,9 @@ function applyAt(world: World, step: ChangeStep, index: number, { applyEtcd }: S
   const done = kind.act(world, step, effect);
   if (done.error !== undefined) return done;
   const followed = followCredentials(followMemberFiles(world, done.world, step.node), step, effect);
-  return { world: followDelivery(followRenewal(followed, step, effect), step, effect) };
+  return {
+    world: followRenames(world, followDelivery(followRenewal(followed, step, effect), step, effect), step.node),
+  };
 }
 
 /** Applies a step's effects from index `from` up to, but not including, `to`. */

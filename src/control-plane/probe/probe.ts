@@ -29,6 +29,7 @@ import {
 } from "../../nodes/observation";
 import { containersIn } from "../../nodes/pod";
 import { type DeclaredContainers, parseContainers } from "../../nodes/probe/containers";
+import { withStaleMounts } from "../../nodes/probe/containers/stale-mounts";
 import { diagnosticParsers } from "../../nodes/probe/diagnostics";
 import { parseCertificates } from "../../nodes/probe/diagnostics/certificates";
 import { parseFiles } from "../../nodes/probe/files";
@@ -94,6 +95,9 @@ export function parseSections(
           describeWithCredentials(parseCertificates(stdout), stdout),
         )
       : undefined;
+  const manifests = section("manifests", shape.manifests, (stdout) => parseManifests(stdout, files));
+  const containers = section("containers", shape.containers, (stdout) => parseContainers(stdout, names));
+  const printedContainers = successfulSection(sections, "containers");
   const request = filesRequestOf(controlPlane, node);
   const nodeFiles = request && section("files", shape.files, (stdout) => parseFiles(stdout, request));
   const withoutEtcd: ObservedNode = {
@@ -101,8 +105,11 @@ export function parseSections(
     kind: "observed",
     node,
     host,
-    manifests: section("manifests", shape.manifests, (stdout) => parseManifests(stdout, files)),
-    containers: section("containers", shape.containers, (stdout) => parseContainers(stdout, names)),
+    manifests,
+    containers:
+      printedContainers.kind === "lost"
+        ? containers
+        : withStaleMounts({ containers, manifests }, printedContainers.stdout),
     services: section("services", shape.services, (stdout) => parseServices(stdout, declared?.services ?? {})),
     ...knownFields({ etcdData, certificates, files: nodeFiles }),
     ...(canBeSetUp(controlPlane, node) &&

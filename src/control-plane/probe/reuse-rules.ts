@@ -44,7 +44,11 @@ const rules: Readonly<Partial<Record<SectionName, Rule>>> = {
     if (!hasStatusFiles(node, output)) return undefined;
     return {
       files: filesOf(node, "containers", "images", "programs"),
-      facts: [processesOf(node, "containerd"), node.values("task")],
+      facts: [
+        processesOf(node, "containerd"),
+        node.values("task"),
+        node.files("mounted").map(({ identity }) => identity),
+      ],
     };
   },
   services: servicesDependencies,

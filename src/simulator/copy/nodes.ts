@@ -17,6 +17,7 @@ import { exitedContainer } from "../containers";
 import { createWorld } from "../create-world";
 import { etcdPodsIn, failure, syncMembersWithNodes } from "../etcd-on-nodes";
 import { injectFault } from "../faults";
+import { copyStaleMounts } from "../mounted-files";
 import { copyEncryption } from "../owner-changes";
 import { powerOff } from "../power";
 import { nodeNames, nodeOf, nodeTimeMs, type World, withNode } from "../world";
@@ -59,7 +60,10 @@ export function copyNodes(
       ? observations.reduce(copyData, served)
       : observations.reduce(copyMemberVersion, withMembers(served, etcd));
   const filled = observations.reduce((next, node) => copyFiles(next, controlPlane, node, plan), joined);
-  return observations.reduce(copyMachine, observations.reduce(copyCertificates, plan.drifts.reduce(copyInput, filled)));
+  return observations.reduce(
+    copyMachine,
+    observations.reduce(copyStaleMounts, observations.reduce(copyCertificates, plan.drifts.reduce(copyInput, filled))),
+  );
 }
 
 /** The plan leaves out the missing files that its steps bring back. */

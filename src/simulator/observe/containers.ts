@@ -14,6 +14,7 @@ import { hasRuntime } from "../advance";
 import { programOf, runsProgram } from "../container-start";
 import { latestContainer } from "../containers";
 import { hasQuorum } from "../etcd-on-nodes";
+import { staleMountsOn } from "../mounted-files";
 import { nodeNames, nodeOf, nodeTimeMs, type SimulatedContainer, type SimulatedNode, type World } from "../world";
 
 // The first value was measured in the lab: the time that a kubelet under load took to set up its probes. The second value is the
@@ -47,10 +48,12 @@ export function observeContainers(
   const stuck = Object.values(node.kubelet.workers).flatMap((worker) =>
     worker.stuck === undefined || !isAsked ? [] : [stuckContainer(worker.key, name, worker.stuck)],
   );
+  const staleMounts = staleMountsOn(world, name);
   return seen({
     source: "simulator",
     skipped,
     containers: [...made, ...stuck, ...others].sort(byPodThenAge),
+    ...(staleMounts.length > 0 && { staleMounts }),
   });
 }
 

@@ -8,7 +8,8 @@ import { describeFileDrift, type FileDrift, fileProblem } from "../../../nodes/f
 import { diffFile, isMembershipChange } from "../../../nodes/files/formats";
 import { mergeHosts } from "../../../nodes/files/formats/hosts";
 import { findWantedType, policyLabel } from "../../../nodes/files/labels";
-import { isUnitFile, observedFile, readersOf } from "../../../nodes/files/readers";
+import { podsMounting } from "../../../nodes/files/mounts";
+import { isUnitFile, mustBeAbsent, observedFile, readersOf } from "../../../nodes/files/readers";
 import type { FileRecord } from "../../../nodes/files/record";
 import type { LastApplied } from "../../../nodes/live-change";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
@@ -86,6 +87,15 @@ export function declaredAt({ declared }: FileNode, path: string): FileDeclaratio
   return entryFor(declared.files ?? {}, path)?.[1];
 }
 
+/** Returns a file's declared readers. For a configuration, adds the pods that use it through a mount, declared or not. */
+export function readersAt(at: FileNode, path: string): readonly string[] {
+  const file = declaredAt(at, path);
+  if (file === undefined) return [];
+  const isIgnored = (pod: string) => new IgnoredParts(at.controlPlane).leavesPod(at.node.node, pod);
+  const mounting = file.kind === "configuration" && !mustBeAbsent(file) ? podsMounting(at.node, path) : [];
+  return [...new Set([...readersOf(file), ...mounting.filter((pod) => !isIgnored(pod))])];
+}
+
 export function isEncryptionFile(at: FileNode, path: string): boolean {
   const file = declaredAt(at, path);
   return file?.kind === "key" && file.contains === "encryption";
@@ -150,7 +160,7 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
   const { lastApplied } = sources;
   const { path, source, reason, problem } = write;
   const file = declaredAt(at, path);
-  const readers = file === undefined ? [] : readersOf(file);
+  const readers = readersAt(at, path);
   const hasContent = (reader: string): boolean =>
     write.sparesWorkingReaders ??
     (file?.kind === "configuration" && runsDeclaredFiles(at.node, at.declared, reader, lastApplied));

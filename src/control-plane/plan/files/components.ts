@@ -7,10 +7,18 @@ import { resolveMember } from "../../../etcd/settings";
 import { apiResultsOf } from "../../../nodes/api/failures";
 import { componentOfService, type NodeDeclaration } from "../../../nodes/declaration";
 import { isManifestDrift, type NodeDrift } from "../../../nodes/drift";
+import { liveManifest, livePods } from "../../../nodes/files/mounts";
 import { observedService, observedUnit, readerStart, withoutUnitSuffix } from "../../../nodes/files/readers";
-import { containersOf, type ObservedNode, valueIn } from "../../../nodes/observation";
+import {
+  containersOf,
+  type NodeObservation,
+  type ObservedNode,
+  observedNode,
+  valueIn,
+} from "../../../nodes/observation";
 import { effectiveServiceState, manifestOf } from "../../../nodes/plan/drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
+import { podName } from "../../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../../declaration";
 
 /** One observed node, with its declaration. */
@@ -20,6 +28,20 @@ export interface FileNode {
   readonly node: ObservedNode;
   readonly drifts: readonly NodeDrift[];
   readonly nowSeconds: number;
+}
+
+/** Returns the declared nodes that were observed, and whose clock is known. */
+export function fileNodes(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  driftsOf: (node: string) => readonly NodeDrift[],
+): readonly FileNode[] {
+  return Object.entries(controlPlane.nodes).flatMap(([name, declared]) => {
+    const node = observedNode(observations, name);
+    const nowSeconds = valueIn(node?.host)?.timeSeconds;
+    if (node === undefined || nowSeconds === undefined) return [];
+    return [{ controlPlane, declared, node, nowSeconds, drifts: driftsOf(name) }];
+  });
 }
 
 export interface ComponentStatus {
@@ -45,7 +67,10 @@ export function runsPods(component: string): boolean {
 }
 
 export function isPod({ declared, node }: FileNode, component: string): boolean {
-  return Object.hasOwn(declared.staticPods, component) || manifestOf(node, component) !== undefined;
+  return (
+    Object.hasOwn(declared.staticPods, component) ||
+    (manifestOf(node, component) ?? liveManifest(node, component)) !== undefined
+  );
 }
 
 export function hasManifestDrift({ drifts }: FileNode, pod: string): boolean {
@@ -114,7 +139,8 @@ function podStatus(at: FileNode, pod: string): ComponentStatus {
   const { node, declared } = at;
   const containers = containersOf(node, pod);
   if (containers === undefined) return { state: "unknown", problem: `the containers of ${pod} could not be listed` };
-  const evidence = containers.length === 0 ? "it has no containers" : podEvidence(node, pod, declared.staticPods[pod]);
+  const definition = declared.staticPods[pod] ?? livePods(node).find((live) => podName(live) === pod);
+  const evidence = containers.length === 0 ? "it has no containers" : podEvidence(node, pod, definition);
   if (evidence !== undefined) return { state: "stopped", problem: `${pod} is not running: ${evidence}` };
   const isUnready = containers.some(({ state, ready }) => state === "running" && ready === false);
   return isUnready || (containers[0]?.ready !== true && hasJustStarted(at, pod))

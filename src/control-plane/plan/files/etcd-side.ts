@@ -6,10 +6,11 @@ import { planEtcd } from "../../../etcd/plan/plan";
 import { blocker } from "../../../etcd/plan/plan-part";
 import type { EtcdPlanner } from "../propose/etcd";
 import type { FilePlans } from "./rollout";
+import type { MountPlans } from "./stale-mounts";
 
-/** Returns an etcd planner that makes members load their changed files, and does not blame a member for a file that is being repaired. */
-export function withFileChanges(files: FilePlans, makePlan: EtcdPlanner = planEtcd): EtcdPlanner {
-  const drifts = Object.entries(files).flatMap(([node, own]) =>
+/** Returns an etcd planner that makes members load or mount their changed files, and blames none for a file that is being repaired. */
+export function withFileChanges(files: FilePlans, mounts: MountPlans, makePlan: EtcdPlanner = planEtcd): EtcdPlanner {
+  const drifts = [...Object.entries(mounts), ...Object.entries(files)].flatMap(([node, own]) =>
     own?.memberDrift === undefined ? [] : [[node, own.memberDrift] as const],
   );
   const held = Object.entries(files).flatMap(([node, own]) =>

@@ -180,7 +180,7 @@ function movedDataOf({ node, controlPlane }: FileNode): string | undefined {
   return etcd && member && findMovedData(etcd, member.name);
 }
 
-export type Restart = Pick<FileChange, "path" | "restart" | "atRisk">;
+export type Restart = Pick<FileChange, "path" | "readers" | "restart" | "atRisk">;
 
 /** Refuses to restart a working reader while another node could not take over, or may already have failed with the same file. */
 // guard: restart-reader-without-peers
@@ -192,7 +192,7 @@ export function refuseWithoutPeers(
 ): Blocker | undefined {
   const { path, atRisk } = change;
   // A pod that is recreated only as a test needs no peer.
-  const restart = change.restart.filter((name) => !isPod(at, name) || declaredAt(at, path)?.pods?.includes(name));
+  const restart = change.restart.filter((name) => !isPod(at, name) || change.readers.includes(name));
   if (!restart.some((reader) => atRisk.includes(reader))) return undefined;
   const where = at.node.node;
   const member = memberOf(at);

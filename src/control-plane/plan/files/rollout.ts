@@ -6,15 +6,23 @@ import type { Finding } from "../../../core/finding";
 import type { NodeDrift } from "../../../nodes/drift";
 import { isFileDrift } from "../../../nodes/files/drift";
 import type { LastApplied } from "../../../nodes/live-change";
-import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
+import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { NodeStep } from "../../../nodes/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { isForecast, type Step } from "../../step";
 import { IgnoredParts } from "../scope/ignored-parts";
 import { ignoredStepBlocker } from "../scope/leave-alone";
-import { declaredAt, type FileChange, type FileWrite, openRecords, valuable, wantedChanges } from "./changes";
-import { affectedBy, type FileNode, hasManifestDrift, isWorking, memberOf, statusOf } from "./components";
+import {
+  declaredAt,
+  type FileChange,
+  type FileWrite,
+  openRecords,
+  readersAt,
+  valuable,
+  wantedChanges,
+} from "./changes";
+import { affectedBy, type FileNode, fileNodes, hasManifestDrift, isWorking, memberOf, statusOf } from "./components";
 import { awaitsRestore } from "./during-restore";
 import { noteNewerFiles } from "./loaded";
 import { awaitsApiServers } from "./manifests";
@@ -79,12 +87,7 @@ export type FilePlans = Readonly<Record<string, NodeFilePlan | undefined>>;
 /** Returns the plan of each observed node that declares files. */
 export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFacts): FilePlans {
   if (Object.values(controlPlane.nodes).every(({ files }) => files === undefined)) return {};
-  const nodes = Object.entries(controlPlane.nodes).flatMap(([name, declared]): FileNode[] => {
-    const node = observedNode(facts.observations, name);
-    const nowSeconds = valueIn(node?.host)?.timeSeconds;
-    if (node === undefined || nowSeconds === undefined) return [];
-    return [{ controlPlane, declared, node, nowSeconds, drifts: facts.drifts[name] ?? [] }];
-  });
+  const nodes = fileNodes(controlPlane, facts.observations, (name) => facts.drifts[name] ?? []);
   const ordered = nodes
     .filter(({ declared }) => declared.files !== undefined)
     .sort((a, b) => rankOf(a) - rankOf(b) || (a.node.node < b.node.node ? -1 : 1));
@@ -221,6 +224,7 @@ function dueRestarts(at: FileNode): readonly Restart[] {
   const pending = openRecords(at).filter(({ state }) => state === "pending");
   return pending.map(({ path, restart, worked }) => ({
     path,
+    readers: readersAt(at, path),
     restart: restart.filter((reader) => isUnloaded(at, pending, reader)),
     atRisk: valuable(
       at,

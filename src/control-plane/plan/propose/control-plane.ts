@@ -27,6 +27,7 @@ import { withFileChanges } from "../files/etcd-side";
 import { withEarlierReaders } from "../files/loaded";
 import { findMissingInputs, isMissingInput, missingInputBlocker } from "../files/missing-inputs";
 import { type FileLimits, type NodeFilePlan, planFiles, withDeferredFiles } from "../files/rollout";
+import { type MountPlan, planMounts } from "../files/stale-mounts";
 import type { History } from "../history";
 import { applyLockRules, applyNodeRules, applyQuorumRules, applyRenewalRules } from "../holds/apply";
 import { moveBlockers } from "../machines/moved-machine";
@@ -83,7 +84,16 @@ export function planControlPlane(
   );
   const { lastApplied } = history;
   const files = planFiles(controlPlane, { ...fileLimits, observations, drifts, lastApplied, certificates: renewals });
-  const planEtcd = withFileChanges(files, makeEtcdPlan);
+  const mounts = planMounts(
+    controlPlane,
+    observations,
+    { ...fileLimits, backupFiles: history.backupFiles },
+    (name) => ({
+      drifts: [...(drifts[name] ?? []), ...(renewals[name]?.drifts ?? []), ...(files[name]?.pending ?? [])],
+      writes: files[name]?.writes ?? [],
+    }),
+  );
+  const planEtcd = withFileChanges(files, mounts, makeEtcdPlan);
   const fullGuard = guardEtcd(controlPlane, observed, history, (node) => drifts[node] ?? [], planEtcd);
   const machineBlockers = mapValues(controlPlane.nodes, (_declared, name): readonly Blocker[] => {
     const node = observedNode(observations, name);
@@ -117,6 +127,7 @@ export function planControlPlane(
           unitNotes: units[name]?.notes ?? [],
           renewal: renewals[name],
           files: files[name],
+          mounts: mounts[name],
           machine: machines[name],
           machineBlockers: machineBlockers[name] ?? [],
         },
@@ -162,6 +173,7 @@ interface NodeAssessment {
   readonly unitNotes: readonly Finding[];
   readonly renewal: CertificatePlan | undefined;
   readonly files: NodeFilePlan | undefined;
+  readonly mounts: MountPlan | undefined;
   readonly machine: NewMachine | undefined;
   /** Reasons to doubt that this is the declared machine, or that it is ready. While there are any, the node and etcd are not changed. */
   readonly machineBlockers: readonly Blocker[];
@@ -172,7 +184,7 @@ function planOne(
   name: string,
   declared: NodeDeclaration,
   observation: NodeObservation | undefined,
-  { drifts, unitNotes, renewal, files, machine, machineBlockers }: NodeAssessment,
+  { drifts, unitNotes, renewal, files, mounts, machine, machineBlockers }: NodeAssessment,
   guard: EtcdGuard | undefined,
   consents: Consents,
 ): NodePlan {
@@ -205,6 +217,7 @@ function planOne(
     ...loads.filter((step) => !restarts.includes(step)),
     ...renewals,
     ...clientRestarts,
+    ...(mounts?.steps ?? []),
     ...planNode(controlPlane, declared, observation, drifts, limits),
     ...planRegistration(name, drifts, machine !== undefined, controlPlane.containerStartTimeoutSeconds),
     ...endings,
@@ -218,9 +231,9 @@ function planOne(
   return {
     node: name,
     admit: (more) => (pause.canBootEtcd ? applyNodeRules(more, facts).steps.map(guarded) : []),
-    drifts: [...(renewal?.drifts ?? []), ...drifts, ...pending],
+    drifts: [...(renewal?.drifts ?? []), ...drifts, ...pending, ...(mounts?.drifts ?? [])],
     steps,
-    blockers: [...blockers, ...(renewal?.blockers ?? []), ...allowed.blockers],
+    blockers: [...blockers, ...(renewal?.blockers ?? []), ...(mounts?.blockers ?? []), ...allowed.blockers],
     problems: failingPods(controlPlane, declared, observation, steps),
     notes: [
       ...(machine?.notes ?? []),
