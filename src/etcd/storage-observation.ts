@@ -29,7 +29,7 @@ export const storageFields = {
     .number()
     .optional()
     .describe("The revision of the last compaction in the database of a stopped member."),
-  databaseBytes: z.number().optional().describe("The size of the database file. Absent while etcd uses the data."),
+  databaseBytes: z.number().optional().describe("The size of the database file."),
   writtenAtSeconds: z.number().optional().describe("When the WAL was last written. Absent while etcd uses the data."),
   createdAtSeconds,
   directoryCreatedAtSeconds: z
