@@ -2,6 +2,7 @@
 
 import * as path from "node:path";
 import type { Command } from "commander";
+import { systemClock } from "../../adapters/system-clock";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
 import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
 import { type Advice, advice, quorate } from "../../core/advice";
@@ -22,6 +23,7 @@ import {
 } from "../../project/capture/health";
 import { captureProtection, type ProtectionOptions } from "../../project/capture/protection";
 import { settingsOf } from "../../project/capture/settings";
+import { observeOnceStarted } from "../../project/capture/starting";
 import { type CapturedFiles, crypterForManifests, declaredMasters, writeCaptured } from "../../project/captured-files";
 import { absolutePathNotes } from "../../project/portable-access";
 import { checkDiscoveredRecovery, recoveryFields, recoveryLines } from "../../runs/discovered-recovery";
@@ -136,8 +138,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   const deployment = await deploymentOf(options);
   if (deployment === undefined) refuseFoundationOptions(options);
   if (deployment?.isCloudFoundry === true) return () => writeDeployment(options, deployment, []);
-  const seen =
-    options.seen ?? (await observeUndeclaredNodes(await nodesOf(options, { knownNames: declaredMasters(options) })));
+  const seen = options.seen ?? (await observeNamedNodes(options));
   refuseSudoFailures(seen.observations);
   refuseUnsupportedNodes(seen);
   const sudoNotes = await sudoPasswordNotes();
@@ -194,6 +195,12 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
     const text = describe(written, options, notes);
     return { written: { ...written, ...recoveryFields(recovery) }, text, doubts: health.notes };
   };
+}
+
+async function observeNamedNodes(options: CaptureOptions): Promise<DiscoveredControlPlane> {
+  const nodes = await nodesOf(options, { knownNames: declaredMasters(options) });
+  const log = (line: string) => void process.stderr.write(`${line}\n`);
+  return observeOnceStarted(() => observeUndeclaredNodes(nodes), systemClock(), log);
 }
 
 function refuseUnknownEtcd({ etcd, controlPlane, observations }: DiscoveredControlPlane, isNeeded: boolean): void {
