@@ -187,6 +187,17 @@ function kubeadmLab(
         Date.parse(await kubectl(`get lease -n ${lease} -o jsonpath={.spec.renewTime}`)) > sinceMs;
       await waitUntil(`the lease ${lease} is renewed`, isRenewed, { deadlineMs: 180_000 });
     }
+    for (const { name } of workers) {
+      const starts = "{range .items[*]}{.status.containerStatuses[0].state.running.startedAt},{end}";
+      const areRestarted = async () => {
+        const times = await kubectl(`get pods -A --field-selector spec.nodeName=${name} -o jsonpath='${starts}'`);
+        return times
+          .split(",")
+          .slice(0, -1)
+          .every((time) => Date.parse(time) > sinceMs);
+      };
+      await waitUntil(`${name} reports its new containers`, areRestarted, { deadlineMs: 180_000, everyMs: 1000 });
+    }
     await waitHealthy();
   };
   const version = `v${releases[release].version}`;

@@ -1,6 +1,6 @@
 // Opens a lab manually: `npm run lab kubeadm`. It stays open until ^C or the end of stdin.
 
-import { openKubeadmLab, openPksLab, openSystemdEtcdLab } from "./lab";
+import { type LabHost, openKubeadmLab, openPksLab, openSystemdEtcdLab } from "./lab";
 import { type LabSkipped, prepareMachine } from "./requirements";
 import { openSite, type Site } from "./site";
 
@@ -40,7 +40,7 @@ async function main(kind: string | undefined): Promise<number> {
     return 0;
   }
   process.stdout.write(`open after ${((Date.now() - started) / 1000).toFixed(1)} s\n`);
-  const hosts = "worker" in lab ? [...lab.hosts, lab.worker] : lab.hosts;
+  const hosts = "worker" in lab ? [...lab.hosts, lab.worker as LabHost] : lab.hosts;
   for (const host of hosts) process.stdout.write(`  ssh -F ${lab.sshConfig} ${host.name}   # ${host.address}\n`);
   process.stdout.write("^C closes it.\n");
   await new Promise<void>((resolve) => {
