@@ -127,7 +127,7 @@ vrrp_instance api {
 }
 
 /** The credential in keepalived.conf, which a project must not hold in plain text. */
-export const vrrpPassword = "Vr7pQ2xk";
+const vrrpPassword = "Vr7pQ2xk";
 
 /** Installs kube-proxy, CoreDNS and the workload. `kubeadmConfig` is the path of the first node's configuration. */
 export async function deployWorkload(first: LabHost, worker: LabHost, kubeadmConfig: string): Promise<void> {
