@@ -5,6 +5,7 @@ import * as path from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { DeclarationUpdate } from "../../control-plane/capture/declaration";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { advice, stackKey } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { isEqualJson, type JsonObject, objectAt, textAt } from "../../core/json";
 import type { FoundStack } from "../../engine/stack";
@@ -80,7 +81,7 @@ export function planFileUpdate(
   );
   if (secret !== undefined && stored.crypter === undefined)
     throw inputError(`cannot edit the manifest of ${secret.pod}: its secrets are not encrypted with a passphrase`, {
-      hint: "edit the manifest by hand, and set quorate:secretValues with the Pulumi CLI",
+      hint: advice`edit the manifest by hand, and set ${stackKey("secretValues")} with the Pulumi CLI`,
     });
   const isFromFile = ({ node: name, pod }: (typeof adopted)[number]) => {
     const node = nodes.find((candidate) => candidate.name === name);

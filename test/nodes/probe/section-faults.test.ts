@@ -61,9 +61,9 @@ describe("a probe section on a faulty node", () => {
     const parts = ["record", "containerd"].map((part) =>
       renderTemplate(`nodes/parts/${part}`, { containerFilter: "all", connectTimeout: "2s" }),
     );
-    const stubs = `find_program() { :; }; has_time() { :; }; run_ctr() { [ "$2" = ls ] && echo abc; }`;
+    const stubs = `find_program() { :; }; has_time() { :; }; run_ctr() { [ "$1 $2" = "containers ls" ] && echo abc; }`;
     const { records } = run([...parts, stubs, "list_with_ctr"].join("\n"));
-    expect(records).to.deep.equal([["containerd"], ["volatile"]]);
+    expect(records.map(([key]) => key)).to.deep.equal(["containerd", "ctr-images", "volatile"]);
   });
 
   it("does not read ctr's warnings as container IDs", () => {
@@ -75,8 +75,8 @@ describe("a probe section on a faulty node", () => {
     const stubs = `find_program() { :; }; has_time() { :; }
 run_ctr() { echo '${warning}' >&2; case $2:$3 in ls:*) echo abc ;; info:abc) echo {} ;; *) return 1 ;; esac; }`;
     const { records } = run([...parts, stubs, "list_with_ctr"].join("\n"));
-    expect(records.map(([key]) => key)).to.deep.equal(["containerd", "container"]);
-    expect(records[1]?.[1]).to.match(/^abc\b/);
+    expect(records.map(([key]) => key)).to.deep.equal(["containerd", "ctr-images", "container"]);
+    expect(records[2]?.[1]).to.match(/^abc\b/);
   });
 
   // bash before 5.1 writes every here-document to a temporary file.
