@@ -149,7 +149,12 @@ function asRestorePreview({ options, etcd }: CommandSession, result: RunResult):
     options.rollBack === true || isRollBackById(result) ? { ...result, nodes: [], clusters: [], findings } : result;
   if (result.exitCode !== exitCodes.asWanted || options.filesOnly === true) return shown;
   const joins = Object.keys(etcd.members).length > 1 ? "; any missing member then joins, one at a time" : "";
-  return { ...shown, verdict: `The restore would start with ${countText(result.plan.length, "step")}${joins}.` };
+  const endsWithRestarts = result.plan.at(-1)?.kind.startsWith("restart") === true;
+  const restarts = endsWithRestarts
+    ? " The restarts at its end run last, and skip whatever has restarted by itself."
+    : "";
+  const steps = countText(result.plan.length, "step");
+  return { ...shown, verdict: `The restore would start with ${steps}${joins}.${restarts}` };
 }
 
 function isRollBackById({ accepted = [] }: RunResult): boolean {

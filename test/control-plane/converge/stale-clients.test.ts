@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { isSettled } from "../../../src/control-plane/control-plane-plan";
+import { Planner } from "../../../src/control-plane/plan/planner";
 import { isForecast } from "../../../src/control-plane/step";
 import { readerStart } from "../../../src/nodes/files/readers";
 import { advance, injectFault, observeNode } from "../../../src/simulator";
@@ -40,6 +41,22 @@ describe("the kubelets, controller managers and schedulers in a restore", functi
     const restarts = cluster.steps.filter(isRestart);
     expect(cluster.steps.slice(-restarts.length)).to.deep.equal(restarts);
     expect(cluster.plan().steps, "with the restore still declared").to.deep.equal([]);
+  });
+
+  it("are named by every plan that still has to restart them, in case the run is stopped", async () => {
+    const cluster = await loseQuorum(await ChangingCluster.ofKubeadm(3));
+    const { controlPlane } = cluster;
+    const observe = () => Object.keys(controlPlane.nodes).map((node) => observeNode(cluster.world, node, controlPlane));
+    const planner = new Planner({ controlPlane, recorded: {}, listSnapshots: () => ({ backups: [] }) });
+    planner.plan(observe());
+    const whole = await loseQuorum(await ChangingCluster.ofKubeadm(3));
+    await whole.up();
+    await cluster.up(whole.steps.findIndex(isRestart));
+    cluster.world = advance(cluster.world, 120);
+    const { steps, notes } = planner.plan(observe());
+    const named = notes.filter(({ kind }) => kind === "restore-not-loaded").map(({ where }) => where);
+    expect(named).to.include("cp-2");
+    expect(named).to.deep.equal(steps.map(({ node }) => node));
   });
 
   it("are named, and keep running, while a node is not repaired", async () => {

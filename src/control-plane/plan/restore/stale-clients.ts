@@ -44,10 +44,12 @@ export class StaleClients {
       ),
     );
     if (stale.length === 0) return plan;
-    if (plan.steps.length > 0) return withForecasts(plan, stale);
-    if (plan.drifts.length + plan.blockers.length > 0) return { ...plan, notes: [...plan.notes, ...stale.map(noteOf)] };
+    // A run may end with any plan, and the next run does not know which clients are left.
+    const noted = { ...plan, notes: [...plan.notes, ...stale.map(noteOf)] };
+    if (plan.steps.length > 0) return withForecasts(noted, stale);
+    if (plan.drifts.length + plan.blockers.length > 0) return noted;
     return {
-      ...plan,
+      ...noted,
       drifts: stale.map(({ node, component }) => ({ kind: "restore-not-loaded", node, component })),
       steps: stale.map(({ restart }) => restart),
       // They show that the last restarted client works, before the next one is restarted.
@@ -61,7 +63,7 @@ function listClients({ controlPlane, observations }: RestoreInput): readonly Cli
     const observed = observedNode(observations, node);
     if (observed === undefined || declared.staticPods["kube-apiserver"] === undefined) return [];
     return ["kubelet", ...leaderElectedPods].flatMap((component) => {
-      const reason = `${component} may have cached objects from before the restore, unless it restarts by itself`;
+      const reason = `${component} may have cached objects from before the restore`;
       return restartClient(declared, node, component, reason).map((step) => ({
         node,
         component,
