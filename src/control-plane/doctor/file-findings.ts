@@ -13,6 +13,7 @@ import { findMissingInputs, isMissingInput, missingInputStep } from "../plan/fil
 import { withoutResetEffects } from "../plan/machines/reset-node";
 import { driftFinding } from "../plan/report/drift-finding";
 import { IgnoredParts } from "../plan/scope/ignored-parts";
+import { podsOn } from "./live-plan";
 
 /** Leaves out the files that `causes` already name. Shows no values, because the program may have marked them as secret. */
 export function findFileFaults(
@@ -24,7 +25,7 @@ export function findFileFaults(
   const drifts = Object.entries(controlPlane.nodes).flatMap(([name, declared]): readonly FileDrift[] => {
     const node = observedNode(observations, name);
     if (node === undefined) return [];
-    const inputs = findMissingInputs(node, declared);
+    const inputs = findMissingInputs(node, { ...declared, staticPods: podsOn(name, observations) });
     if (declared.files === undefined) return inputs;
     const unfinished = (valueIn(node.files)?.records ?? [])
       .filter(({ state }) => state !== "rejected")
@@ -51,7 +52,11 @@ export function findFileFaults(
       const keys = drift.kind === "file-differs" ? drift.changes.slice(0, 5).map(({ path }) => path) : [];
       const isHarmful = drift.kind === "file-differs" && drift.changes.some(isMembershipChange);
       const cause = `${describeFileDrift(drift)}${keys.length === 0 ? "" : ` at ${keys.join(", ")}`}`;
-      return [{ ...driftFinding(drift), cause, nextStep: nextStepFor(drift, isDamaged || isHarmful) }];
+      const hasPods = Object.keys(controlPlane.nodes[drift.node]?.staticPods ?? {}).length > 0;
+      const nextStep = isMissingInput(drift)
+        ? missingInputStep(drift, hasPods)
+        : nextStepFor(drift, isDamaged || isHarmful);
+      return [{ ...driftFinding(drift), cause, nextStep }];
     });
   const programs = brokenServerFaults(observations).filter(
     ({ where, path }) => ![...causes, ...faults].some((other) => other.where === where && other.path === path),
@@ -70,9 +75,7 @@ function brokenServerFaults(observations: readonly NodeObservation[]): readonly 
 }
 
 /** `capture --update` takes in neither damage nor a changed owner or mode. */
-function nextStepFor(drift: FileDrift, isDamaged: boolean): Advice {
-  const { kind } = drift;
-  if (isMissingInput(drift)) return missingInputStep(drift);
+function nextStepFor({ kind }: FileDrift, isDamaged: boolean): Advice {
   if (kind === "file-pending") return advice`run ${quorate("up")}`;
   if (isDamaged || kind === "file-attributes") return advice`run ${quorate("preview")} to see the repair plan`;
   return advice`run ${quorate("preview")} to see the difference and its repair; to keep the change, run ${quorate("capture", "--update")}`;

@@ -142,10 +142,15 @@ describe("an undeclared input that is gone", function () {
       expect(isSettled(made.preview())).to.equal(true);
     });
 
-  it("is a fault for doctor", () => {
-    const { controlPlane } = cluster(false);
-    const pods = Object.values(controlPlane.nodes["cp-1"].staticPods);
-    const node = observed("cp-1", pods, { residue: seen([{ kind: "missing-input", path }]) });
-    expect(findFileFaults(controlPlane, [node]).map((fault) => fault.path)).to.deep.equal([path]);
-  });
+  // Doctor's probe knows no pods, so only its diagnostics show the file.
+  for (const hasProject of [true, false])
+    it(`is a fault for doctor ${hasProject ? "with" : "without"} a project`, () => {
+      const { controlPlane } = cluster(false);
+      const pods = Object.values(controlPlane.nodes["cp-1"].staticPods);
+      const node = observed("cp-1", pods, { clues: { files: seen([{ path, kind: "missing" }]) } });
+      const nodes = mapValues(controlPlane.nodes, (own) => (hasProject ? own : { ...own, staticPods: {} }));
+      const faults = findFileFaults({ ...controlPlane, nodes }, [node]);
+      expect(faults.map((fault) => fault.path)).to.deep.equal([path]);
+      expect(String(faults[0].nextStep).includes("quorate up")).to.equal(hasProject);
+    });
 });

@@ -23,7 +23,10 @@ export function findMissingInputs(
   declared: NodeDeclaration,
   renewals: readonly NodeStep[] = [],
 ): readonly MissingInput[] {
-  const missing = (valueIn(node.residue) ?? []).filter(({ kind }) => kind === "missing-input").map(({ path }) => path);
+  // The probe looks for the inputs that the declaration names. The diagnostics have those that the live manifests name.
+  const missing = [...(valueIn(node.residue) ?? []), ...(valueIn(node.clues?.files) ?? [])]
+    .filter(({ kind }) => ["missing-input", "missing", "dangling"].includes(kind))
+    .map(({ path }) => path);
   // The certificates follow the CAs in a later plan.
   if (missing.length === 0 || renewals.some(({ kind }) => kind === "copyAuthorities")) return [];
   const renewed = renewals
@@ -37,8 +40,9 @@ export function findMissingInputs(
     });
 }
 
-export function missingInputStep({ path, namedBy, readers }: MissingInput): Advice {
-  return advice`put ${path} back from another node or a backup, or remove it from the declared ${namedBy} and run ${quorate("up")}; until then, do not restart ${readers.join(" or ")}`;
+export function missingInputStep({ path, namedBy, readers }: MissingInput, isDeclared = true): Advice {
+  const place = isDeclared ? advice`the declared ${namedBy} and run ${quorate("up")}` : namedBy;
+  return advice`put ${path} back from another node or a backup, or remove it from ${place}; until then, do not restart ${readers.join(" or ")}`;
 }
 
 export function missingInputBlocker(input: MissingInput): Blocker {
