@@ -57,6 +57,15 @@ describe("a file that a container mounts directly", function () {
     }
   });
 
+  it("gets a note if it was rewritten in place, for a pod that is no declared reader", () => {
+    const cluster = new FileCluster(1);
+    cluster.world = withPods(cluster.world, [mountingPod("kube-vip", policy)]);
+    const noted = () => cluster.preview().notes.filter(({ kind }) => kind === "file-newer-than-reader");
+    expect(noted()).to.deep.equal([]);
+    cluster.suffer([edited, { ...edited, from: "None", to: "Metadata" }]);
+    expect(noted().map(({ variant }) => variant)).to.include("kube-vip");
+  });
+
   it("is drift while the container has other content, and is remounted on one node at a time", async () => {
     const cluster = withStalePolicy(await mountingPolicy(3), ["cp-0", "cp-1", "cp-2"]);
     expectWording(cluster.preview().drifts.map(renderDrift));

@@ -5,6 +5,7 @@ import { type Finding, note } from "../../../core/finding";
 import { sortKeys } from "../../../core/json";
 import type { NodeDeclaration } from "../../../nodes/declaration";
 import type { NodeDrift } from "../../../nodes/drift";
+import { podsMounting } from "../../../nodes/files/mounts";
 import { observedFile, readerStart, readersOf, readersOlderThan } from "../../../nodes/files/readers";
 import { sha256Of } from "../../../nodes/files/record";
 import type { LastApplied } from "../../../nodes/live-change";
@@ -81,18 +82,33 @@ export function recordLoaded(
   return record;
 }
 
-/** Notes the files that match the declaration, but are newer than their reader. They may only have been touched. */
+/**
+ * Notes the files that match the declaration, but are newer than their reader. They may only have been touched. A pod that mounts a
+ * certificate or key counts as its reader: it keeps the old one in memory, even if the file was rewritten in place.
+ */
 export function noteNewerFiles(node: ObservedNode, declared: NodeDeclaration, applied: Applied): readonly Finding[] {
-  return configuredReaders(declared).flatMap((reader) => {
-    // kubespray rewrites the membership settings after it has started etcd.
-    const newer = newerFiles(node, declared, reader).filter(
-      (path) => !/initial.cluster/i.test(observedFile(node, path)?.text ?? ""),
+  const configured = configuredReaders(declared)
+    .filter((reader) => !runsDeclaredFiles(node, declared, reader, applied))
+    .flatMap((reader) => newerFiles(node, declared, reader).map((path) => ({ reader, path })));
+  const mounted = Object.entries(declared.files ?? {}).flatMap(([path, file]) => {
+    const live = observedFile(node, path);
+    if (live?.state !== "present" || file.kind === "packaged" || file.kind === "shared") return [];
+    const others = podsMounting(node, path).filter(
+      (pod) => file.kind !== "configuration" || !readersOf(file).includes(pod),
     );
-    if (newer.length === 0 || !isInSync(node, declared, reader) || runsDeclaredFiles(node, declared, reader, applied))
-      return [];
-    const cause = `${reader} started before the last change to ${newer.join(", ")}; restart it if the content changed`;
-    return [note("file-newer-than-reader", node.node, cause, { variant: reader })];
+    return readersOlderThan(node, others, live).map((reader) => ({ reader, path }));
   });
+  // kubespray rewrites the membership settings after it has started etcd.
+  const newer = [...configured, ...mounted].filter(
+    ({ path }) => !/initial.cluster/i.test(observedFile(node, path)?.text ?? ""),
+  );
+  return [...new Set(newer.map(({ reader }) => reader))]
+    .filter((reader) => isInSync(node, declared, reader))
+    .map((reader) => {
+      const paths = newer.filter((file) => file.reader === reader).map(({ path }) => path);
+      const cause = `${reader} started before the last change to ${paths.join(", ")}; restart it if the content changed`;
+      return note("file-newer-than-reader", node.node, cause, { variant: reader });
+    });
 }
 
 function keyOf(reader: string): string {
