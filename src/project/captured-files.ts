@@ -146,7 +146,7 @@ function manifestFilesOf({ common, own }: Captured): ManifestFiles {
 }
 
 /**
- * Returns the key for the credentials in the manifests, or undefined if they have none. `salt` is that of the captured files.
+ * Returns the key for the credentials in the manifests, or undefined if they have none. `salt` is the captured files' salt.
  * @throws RecoveryError "input" if they cannot be encrypted.
  */
 export async function crypterForManifests(

@@ -5,7 +5,7 @@ import { finishedSection } from "../../core/probe-output";
 import { secondsToRead } from "../../etcd/database-size";
 import type { NodeShell, SectionsRequest } from "../node-shell";
 
-/** Runs the sections, and then runs those again that asked for more time. */
+/** Runs the sections. Repeats each section that asks for more time. */
 export async function withDatabaseTime(
   request: SectionsRequest,
   run: NodeShell["runSections"],

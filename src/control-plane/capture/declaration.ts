@@ -195,7 +195,7 @@ function podObjection(
     return { kind, reason: `the pod is not healthy with its live manifest: ${health.reason}` };
   }
   if (isPodStable(node, name, file.fileName)) return undefined;
-  return { kind: "unproven", reason: "its manifest has just changed" };
+  return { kind: "unproven", reason: "it has not run with its manifest for long enough" };
 }
 
 /**

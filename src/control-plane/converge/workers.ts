@@ -1,5 +1,5 @@
-// Waits for the workers after a restore, a renewal or a change of address, and reports those that have not come back. The result is a
-// note: Quorate changes no worker, and one that is switched off does not make the control plane's repair fail.
+// Waits for the workers after a restore, a renewal or a change of address, and reports the absent ones. The result is a note:
+// Quorate changes no worker, and a powered-off worker does not make the control plane's repair fail.
 
 import { type Finding, note } from "../../core/finding";
 import { withBrackets } from "../../core/url";

@@ -140,7 +140,7 @@ function isOverridden({ key, path }: Setting, files: readonly FileDeclaration[])
   return isIgnored || rivals.some((other) => nameOf(other.key) === nameOf(key));
 }
 
-/** Maps the paths of a service that runs in a container or has its own mounts to the host. Leaves out those without a known mount. */
+/** Maps the paths of a service that runs in a container or has its own mounts to the host. Skips a path without a known mount. */
 function outsideContainer(paths: readonly string[], files: readonly FileDeclaration[]): readonly string[] {
   const text = files.map(textOf).join("\n");
   if (!/\b(docker|podman|nerdctl|ctr)\b.* run\b|^(Bind(ReadOnly)?Paths|Root(Directory|Image))=/m.test(text))

@@ -12,7 +12,7 @@ export const policyLabel = "default";
 /** Container runtimes set these, and `restorecon` leaves them alone too. Source: container-selinux, customizable_types. */
 const customizable = /^(container_(ro_)?file|svirt_sandbox_file)_t$/;
 
-/** The types that a site sets to make a program work, and those of file systems without labels. */
+/** The types that a site sets to make a program work, and the types of file systems without labels. */
 const deliberate =
   /^(container_|svirt_|kube|etcd_|haproxy_|keepalived_)|^(bin|cert|etc|lib|usr|var_lib|nfs|cifs|fusefs)_t$|_(exec|unit_file)_t$/;
 

@@ -40,7 +40,7 @@ export function isRestartable(node: ObservedNode, pod: JsonObject): boolean {
 }
 
 /**
- * Returns the running pods that need a restart to use a replaced file, in addition to its declared readers: those that mount it
+ * Returns the running pods that need a restart to use a replaced file, in addition to its declared readers. They mount it
  * directly, or name it below a mounted directory. The declaration knows what Kubernetes' own components name. etcd has its own plan.
  */
 export function podsMounting(node: ObservedNode, path: string): readonly string[] {

@@ -4,7 +4,7 @@ import { knownFields } from "../../core/known-fields";
 import { decodeText, type ProbeRecord, valuesOf } from "../../core/probe-output";
 import type { ObservedFile } from "../files/observation";
 
-/** Returns the labels by path, which are none if SELinux is off. `lines` are those of `stat`, without their key. */
+/** Returns the labels by path, which are none if SELinux is off. `lines` is the output of `stat`, without the key. */
 export function parseLabels(
   records: readonly ProbeRecord[],
   lines: readonly string[],

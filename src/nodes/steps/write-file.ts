@@ -33,7 +33,7 @@ export interface WriteFileStep extends FileChangeStep<"writeFile"> {
   readonly owner?: string;
   /** Default: that of the old file. A new file is private unless it is text without credentials. */
   readonly mode?: string;
-  /** An SELinux type. Default: that of the old file, or else the policy's. */
+  /** An SELinux type. Default: the old file's, or else the policy's. */
   readonly label?: string;
   /** Set if the step only corrects etcd's membership settings. A second write with the declared content follows. */
   readonly isInterim?: true;

@@ -27,7 +27,7 @@ function isStarting({ controlPlane, observations }: DiscoveredControlPlane): boo
   return faults.length > 0 && faults.every(isEarly);
 }
 
-/** Observes until the kubelets have probed their pods. Before that, a healthy cluster cannot be told from a broken one. */
+/** Observes until the kubelets have probed their pods. Before that, a healthy cluster looks broken. */
 export async function observeOnceStarted(
   observe: () => Promise<DiscoveredControlPlane>,
   clock: Clock,

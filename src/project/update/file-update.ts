@@ -39,7 +39,7 @@ export interface FileUpdate {
   readonly settings: readonly SettingEdit[];
   /** The change to the manifests' secrets. */
   readonly secrets?: Omit<ProtectedManifests, "files">;
-  /** The manifests that hold a credential in plain text before the update, and those that still do after it. */
+  /** The manifests that hold a credential in plain text, before and after the update. */
   readonly exposed?: { readonly before: readonly string[]; readonly after: readonly string[] };
   /** The nodes that lose their `unverified` mark. */
   readonly verified?: readonly string[];

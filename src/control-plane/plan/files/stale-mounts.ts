@@ -35,7 +35,7 @@ export type MountPlans = Readonly<Record<string, MountPlan | undefined>>;
 /** Packages and log rotation replace these on a healthy node. */
 const ofHost = /^\/(var\/log|(var\/)?run|usr\/share|etc\/(ssl\/certs|pki\/(ca-trust|tls\/certs)|ca-certificates))\//;
 
-/** `plannedOn` returns a node's other drifts, including those of certificates and of unfinished changes, and its next writes. */
+/** `plannedOn` returns a node's other drifts, including certificates and unfinished changes, and its next writes. */
 export function planMounts(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],

@@ -1,6 +1,7 @@
 // Plans the restarts of the API server's clients that started before a restore replaced their files. The restore itself restarts etcd and
 // the API server. The start times show what is left, so an interrupted restore finds it again.
 
+import { leaderElectedPods } from "../../../nodes/api/checks";
 import { podsMounting } from "../../../nodes/files/mounts";
 import { readerStart } from "../../../nodes/files/readers";
 import { containerPaths } from "../../../nodes/files/references";
@@ -28,7 +29,7 @@ export function restartsForFiles(
   const others = [...replaced, ...Object.keys(writtenAtSeconds)].flatMap(mounting);
   // Without an API server, such a pod may not stay up.
   const isServing = containersOf(observed, "kube-apiserver")?.[0]?.ready === true;
-  const clients = ["kube-controller-manager", "kube-scheduler", "kubelet"];
+  const clients = [...leaderElectedPods, "kubelet"];
   return [...new Set([...clients, ...others])].flatMap((component) => {
     const startedAt = readerStart(observed, component) ?? Number.POSITIVE_INFINITY;
     const flagged = containerPaths(declared.staticPods[component] ?? {}).flatMap(({ files }) => files);

@@ -21,7 +21,7 @@ function containersOfPod(pod: JsonObject): readonly KubeletContainer[] {
     namespace: textAt(pod, "metadata", "namespace") ?? "",
     podUid: textAt(pod, "metadata", "uid") ?? "",
   };
-  // Only a static pod's UID changes with its manifest, so that its containers are always those of its spec.
+  // Only a static pod's UID changes with its manifest, so its containers always match its spec.
   const isUidHash = /^[0-9a-f]{32}$/.test(identity.podUid);
   return objectsAt(pod, "spec", "containers").flatMap((container) => {
     const name = textAt(container, "name");

@@ -57,7 +57,7 @@ function parseStaleMounts(stdout: string, pods: readonly JsonObject[]): readonly
 /** The first hexadecimal digit of a directory's mode. */
 const directoryType = "4";
 
-/** The full name ends with the node's name. If it is unknown, the container's name must be that of its pod. */
+/** The full name ends with the node's name. If it is unknown, the container must have its pod's name. */
 function podOf(pods: readonly JsonObject[], fullName: string, container: string | undefined): JsonObject | undefined {
   return pods
     .filter((pod) => (fullName === "-" ? podName(pod) === container : fullName.startsWith(`${podName(pod)}-`)))
