@@ -44,6 +44,13 @@ describe("chooseChanges", () => {
     expect(chosen("cp-1", "/etc/kubernetes/manifests/kube-scheduler.yaml")).to.deep.equal(["/a/3"]);
   });
 
+  it("selects a file by its path without the manifest of the same name", () => {
+    const changedFile = { node: "cp-0", path: "/etc/kubernetes/kube-scheduler.yaml" };
+    const ended: RunEntry = { kind: "step-ended", atMs: 1, outcome: "done", message: "", changedFile };
+    const run = runOf([began, wrote("cp-0", "kube-scheduler", "/a/1"), ended]);
+    expect(chooseChanges(run, { file: [changedFile.path] }).map(({ path }) => path)).to.deep.equal([changedFile.path]);
+  });
+
   it("selects the version from before the run if the run wrote a file twice", () => {
     const twice = runOf([
       began,

@@ -19,7 +19,7 @@ import { eventEntry } from "../../runs/record/control-plane";
 import { repairOutcome } from "../../runs/record/outcome";
 import { endEntry } from "../../runs/record/recorder";
 import { reasonsOf, unresolvedOf } from "../../runs/state/control-plane-outputs";
-import { chooseChanges } from "../../runs/undo/replaced-manifests";
+import { chooseChanges, type RecordedChange } from "../../runs/undo/replaced-manifests";
 import { applyRollback, planRollback, type Rollback } from "../../runs/undo/rollback";
 import { stackEngine } from "../../stack/choose-engine";
 import { findRun } from "../../stack/run-history";
@@ -88,7 +88,14 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
     const exitCode = isUnreachable ? exitCodes.unreachable : exitCodes.blocked;
     return finish(exitCode, "The undo was refused; nothing was changed.", outcome);
   };
-  if (blockers.length > 0) return refuse(blockers);
+  const flags = `--stack ${stack.name}${options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`}`;
+  const printChoices = (): void => {
+    for (const line of describeChoices(replaced, `${id} ${flags}`, options)) print(line);
+  };
+  if (blockers.length > 0) {
+    printChoices();
+    return refuse(blockers);
+  }
   if (!isNeeded) {
     print(`nothing to do: the nodes already have the ${noun}s from before run ${id}`);
     return finish(exitCodes.asWanted, "Nothing to restore.");
@@ -100,6 +107,7 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
   print(
     `Undo does not change the declaration. If a restored ${noun} differs from the declaration, \`preview\` will report drift and \`up\` will write the declared ${noun} again.`,
   );
+  printChoices();
   if (options.previewOnly === true) return finish(exitCodes.asWanted, `The ${noun}s would be restored.`);
   if (options.yes !== true && !(await confirm(context, `Do you want to restore these ${noun}s?`))) {
     notify("nothing was changed");
@@ -108,7 +116,6 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
   const outcome = await restoreAll(context, stack, rollbacks, notify, print);
   printRefusals(outcome.blockers);
   if (outcome.blockers.length > 0) return refuse(outcome.blockers, outcome);
-  const flags = `--stack ${stack.name}${options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`}`;
   if (outcome.failures.length > 0) {
     print(...describeFailure(outcome, stack.name, flags));
     return finish(exitCodes.error, "The undo did not complete.", outcome);
@@ -119,6 +126,21 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
 
 function nounOf(rollbacks: readonly Rollback[]): string {
   return rollbacks.some(({ files }) => files.length > 0) ? "file" : "manifest";
+}
+
+/** Lists the command for each file, if there are several. One of them is often the repair for which the run was started. */
+function describeChoices(
+  changes: readonly RecordedChange[],
+  run: string,
+  { node = [] }: UndoOptions,
+): readonly string[] {
+  const paths = [...new Set(changes.map(({ path }) => path))];
+  if (paths.length < 2) return [];
+  const command = [commandName(), "undo", run, ...node.map((name) => `--node ${quoteWord(name)}`)].join(" ");
+  return [
+    `This undo covers ${paths.length} files, and brings back any fault that the run repaired in them. To undo only one:`,
+    ...paths.map((path) => `  ${command} --file ${quoteWord(path)}`),
+  ];
 }
 
 function describeChange(drift: Drift): string {

@@ -37,12 +37,15 @@ export function chooseChanges(
     throw inputError(`nothing to restore: run ${id} did not replace any manifests or files`, {
       hint: advice`run ${quorate("show", id)} to see its steps`,
     });
+  // A file elsewhere may have the name of a manifest, so a path in the record selects nothing else.
+  const isSelected = (change: RecordedChange, name: string): boolean =>
+    all.some(({ path }) => path === name) ? change.path === name : hasName(change, name);
   const chosen = all.filter(
-    (change) => (node?.includes(change.node) ?? true) && (file?.some((name) => hasName(change, name)) ?? true),
+    (change) => (node?.includes(change.node) ?? true) && (file?.some((name) => isSelected(change, name)) ?? true),
   );
   const unmatched = [
     ...(node ?? []).filter((name) => !chosen.some((change) => change.node === name)),
-    ...(file ?? []).filter((name) => !chosen.some((change) => hasName(change, name))),
+    ...(file ?? []).filter((name) => !chosen.some((change) => isSelected(change, name))),
   ];
   if (unmatched.length === 0) return chosen;
   const choices = all.map((change) => `${"pod" in change ? basename(change.path) : change.path} on ${change.node}`);
@@ -53,7 +56,7 @@ export function chooseChanges(
 
 /** Manifests share one directory. Other files may have the same name, so a path selects only one of them. */
 function hasName(change: RecordedChange, name: string): boolean {
-  return change.path === name || change.path.endsWith(`/${"pod" in change ? basename(name) : name}`);
+  return change.path.endsWith(`/${"pod" in change ? basename(name) : name}`);
 }
 
 /**
