@@ -92,6 +92,21 @@ export function guardProject(folder: string): readonly string[] {
   ];
 }
 
+const gitAttributes = `# A checkout on Windows must not change the line endings. The nodes' files are stored byte for byte.
+stacks/** text=auto eol=lf
+stacks/**/common/** -text
+stacks/**/nodes/** -text
+`;
+
+/** Stops git from converting the declaration's line endings, unless the owner has a rule for it. Returns the files that changed. */
+export function protectLineEndings(folder: string): readonly string[] {
+  return appendUnless(
+    path.join(folder, ".gitattributes"),
+    /^\/?stacks\/\S*[ \t].*\b(text|eol|binary)\b/m,
+    gitAttributes,
+  );
+}
+
 export function projectName(folder: string): string {
   return path.basename(folder).replace(/[^\w.-]/g, "-") || "control-plane";
 }

@@ -9,6 +9,7 @@ import {
   guardProject,
   localPathOutside,
   projectName,
+  protectLineEndings,
   quorateSpec,
   readPackage,
   useLinkedPackage,
@@ -36,6 +37,7 @@ export function writeProject(folder: string, settings: object = {}): WrittenProj
     fs.writeFileSync(file, text);
     files.push(file);
   }
+  files.push(...protectLineEndings(folder));
   const spec = quorateSpec(folder);
   if (spec === undefined || usesPublicName(folder, spec)) files.push(...useLinkedPackage(folder));
   else files.push(...guardProject(folder), ...vendorTarball(folder, spec));

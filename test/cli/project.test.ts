@@ -7,6 +7,7 @@ import { expect } from "chai";
 import { Command } from "commander";
 import { addressArguments } from "../../src/adapters/open-ssh-node/ssh-options";
 import { type CommandContext, commandName } from "../../src/cli/context";
+import { requireEmptyDirectory } from "../../src/cli/init";
 import { repairBeforeUse, repairProject } from "../../src/cli/link/repair";
 import { packageRoot, packageVersion } from "../../src/core/package-root";
 import { absolutePathNotes, portableAccess } from "../../src/project/portable-access";
@@ -79,6 +80,18 @@ describe("a project from init", () => {
     writeProject(folder);
     expect(read(".gitignore")).to.equal("*.log\nnode_modules/\n");
     expect(readJson("package.json").scripts.postinstall).to.match(/^\(quorate link .*\) && make$/);
+  });
+
+  it("keeps an existing .gitattributes, and adds its rules once", () => {
+    write(".gitattributes", "*.png binary");
+    expect(() => requireEmptyDirectory(folder)).not.to.throw();
+    writeProject(folder);
+    const first = read(".gitattributes");
+    expect(first).to.match(/^\*\.png binary\n[\s\S]*\nstacks\/\*\* text=auto eol=lf\n/);
+    expect(writeProject(folder).files).to.deep.equal([]);
+    write(".gitattributes", "stacks/** -text\n");
+    writeProject(folder);
+    expect(read(".gitattributes")).to.equal("stacks/** -text\n");
   });
 
   it("copies a pinned tarball from outside into the project", () => {

@@ -81,7 +81,8 @@ async function init(context: CommandContext, folder: string, options: InitOption
 }
 
 /** Entries that may already exist: files from `npm install`, and the usual files of a new repository. */
-const allowed = /^(package(-lock)?\.json|node_modules|\.git(ignore)?|\.npmrc|vendor|README\.md|LICENSE|.*\.tgz)$/;
+const allowed =
+  /^(package(-lock)?\.json|node_modules|\.git(ignore|attributes)?|\.npmrc|vendor|README\.md|LICENSE|.*\.tgz)$/;
 
 export function requireEmptyDirectory(folder: string): void {
   const other = fs.existsSync(folder) ? fs.readdirSync(folder).find((name) => !allowed.test(name)) : undefined;
