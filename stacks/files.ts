@@ -6,7 +6,9 @@ import { quorate } from "../src/core/advice";
 import { isRecoveryError } from "../src/core/errors";
 import { mapValues } from "../src/core/json";
 import { isOpaqueKey } from "../src/nodes/files/declaration";
+import { plainText } from "../src/nodes/files/declared-text";
 import { loadBalancerUnits } from "../src/nodes/files/known-readers";
+import { isTextAsCaptured } from "../src/nodes/files/tree/checksums";
 import { plainContents } from "../src/nodes/files/tree/encrypt";
 import { findTreeMistakes, findUnusedParts, readTree } from "../src/nodes/files/tree/read";
 import { contentNameFor, type FileTree, filesOf, treeNodesOf } from "../src/nodes/files/tree/tree";
@@ -42,8 +44,15 @@ export function readNodeFiles(
     const files = mapValues(declared, (file, path) => {
       if (isOpaqueKey(file) && tree.secrets.includes(contentNameFor(tree, path, node.name)))
         return { ...file, fingerprint: pulumi.secret(file.fingerprint) };
-      const isSecret = "content" in file && tree.secrets.includes(contentNameFor(tree, path, node.name));
-      return isSecret ? { ...file, content: pulumi.secret(file.content) } : file;
+      if (file.kind !== "configuration" || file.content === undefined) return file;
+      const { content } = file;
+      const isSecret = tree.secrets.includes(contentNameFor(tree, path, node.name));
+      // A text that was captured from a working node is declared as it is.
+      const options = isTextAsCaptured(tree, node, path, content) && {
+        checkSyntax: false,
+        ...(content !== plainText(content) && { keepLineEndings: true }),
+      };
+      return { ...file, ...options, content: isSecret ? pulumi.secret(content) : content };
     });
     args[node.name] = { files } as FileArgs;
   }

@@ -9,7 +9,6 @@ import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { systemClock } from "../adapters/system-clock";
-import { rejectUnresolvedText } from "../core/check-inputs";
 import { blockedError, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
@@ -137,8 +136,7 @@ class Provider {
     const type = this.typeOf(request.getUrn());
     const news = plainOf(request.getNews());
     const response = new wire.CheckResponse();
-    const unresolved = rejectUnresolvedText(news.value);
-    const checked = unresolved ?? checkKnown(type, news, () => plainOf(request.getOlds()).value);
+    const checked = checkKnown(type, news, plainOf(request.getOlds()).value);
     const isValid = checked.kind === "valid";
     response.setInputs(structOf(wrapSecrets(isValid ? checked.inputs : news.value, news)));
     if (isValid) return response;

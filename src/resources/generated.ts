@@ -724,6 +724,10 @@ export interface ConfigurationFileArgs {
   readonly kind: "configuration";
   /** The file's text. Required unless `absent` is set. */
   readonly content?: pulumi.Input<string>;
+  /** Write the text with its CRLF line endings and its byte order mark. Default: false. */
+  readonly keepLineEndings?: pulumi.Input<boolean>;
+  /** Refuse a text that is not valid in the file's format, such as YAML or TOML. Default: true. */
+  readonly checkSyntax?: pulumi.Input<boolean>;
   /** The file must not exist. A `*` in its name matches every file that is not declared. Default: false. */
   readonly absent?: pulumi.Input<boolean>;
   /** The program that rewrites the file before its readers start. Valid content that they run with is then no drift. Default: none. */

@@ -1,16 +1,17 @@
 // Collects Quorate's resources while a program runs without the plugin, and decides whether a partial run has declared enough.
 
-import { rejectUnresolvedText } from "../core/check-inputs";
 import { convergenceError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { type PropertyMap, parseWireValue } from "../engine/property-value";
 import { emptyState, type ResourceState } from "../engine/resource-state";
 import { parseUrn } from "../engine/urn";
 import { controlPlaneResource } from "../provider/control-plane";
+import { readProgramInputs } from "../provider/program-inputs";
 import { staticPodResource } from "../provider/static-pod";
 import { openNodes } from "../runs/open/nodes";
 import { markKnownSecrets } from "../runs/state/known-secrets";
 import { unwrapProperties, wrapSecrets } from "../runs/state/property-value";
+import { wireInputsOf } from "./recorded-control-plane";
 
 /** How long a program may run when only its declaration is needed. */
 export const declarationTimeoutMs = 120_000;
@@ -43,8 +44,10 @@ export class DeclaredResources {
     let wire = markKnownSecrets(properties);
     const plain = unwrapProperties(wire);
     if (plain.unknownPaths.length === 0) {
+      const recorded = this.recordedAs(urn);
+      const read = readProgramInputs(plain.value, recorded ? unwrapProperties(wireInputsOf(recorded)).value : {});
       // At an ignored path, the CLI passes the refreshed value, such as a stopped service.
-      const checked = rejectUnresolvedText(plain.value) ?? resourceType.check(resourceType.declaredInputs(plain.value));
+      const checked = read.kind === "valid" ? resourceType.check(resourceType.declaredInputs(read.inputs)) : read;
       if (checked.kind === "valid") wire = wrapSecrets(checked.inputs, plain);
       else this.problems.push(...checked.problems.map((problem) => `${resourceType.name} ${name}: ${problem}`));
     }

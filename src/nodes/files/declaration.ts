@@ -35,6 +35,14 @@ const configurationFile = z
   .strictObject({
     kind: z.literal("configuration"),
     content: z.string().optional().describe("The file's text. Required unless `absent` is set."),
+    keepLineEndings: z
+      .boolean()
+      .optional()
+      .describe("Write the text with its CRLF line endings and its byte order mark. Default: false."),
+    checkSyntax: z
+      .boolean()
+      .optional()
+      .describe("Refuse a text that is not valid in the file's format, such as YAML or TOML. Default: true."),
     absent: z
       .boolean()
       .optional()

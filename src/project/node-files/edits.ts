@@ -29,8 +29,10 @@ export function treeEdits(folder: string, before: FileTree, after: FileTree): re
   const edits: FileEdit[] = [];
   for (const [name, text] of [...written, [indexName, renderIndex(join(folder, indexName), after.index)] as const]) {
     const file = join(folder, name);
+    // A file that a checkout has given other line endings is not rewritten.
+    const stored = (): string | undefined => (name === indexName ? readUserText(file) : before.contents[name]);
     if (!fs.existsSync(file)) edits.push({ file, action: "create", text, mode: 0o644 });
-    else if (fs.readFileSync(file, "utf8") !== text)
+    else if (stored() !== text && fs.readFileSync(file, "utf8") !== text)
       edits.push({ file, action: "update", text, mode: fs.statSync(file).mode & 0o777 });
   }
   // A leftover of an earlier node with the same name would override the common content.

@@ -11,6 +11,9 @@ export function invalid(reason: string): ParsedSettings {
   return { kind: "invalid", reason };
 }
 
+/** The syntax is valid, but the file has only comments, a list or a single value. */
+export const noSettings: ParsedSettings = invalid("it contains no settings");
+
 /**
  * `doubts` lists syntax that only some programs or versions accept. It counts as a setting, so that such a file never equals one that
  * all of them accept.

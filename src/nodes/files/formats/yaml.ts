@@ -4,7 +4,7 @@ import { type Document, isScalar, visit } from "yaml";
 import { isJsonObject, parsedJson } from "../../../core/json";
 import { parseYamlDocument, YamlLimitError, YamlSyntaxError } from "../../../core/yaml-text";
 import { firstDocument, flawOfYaml, isBlank, kubeletValue, kubeletYaml } from "../../manifest-reader";
-import { invalid, type ParsedSettings, settings } from "./settings";
+import { invalid, noSettings, type ParsedSettings, settings } from "./settings";
 
 /** Returns undefined if the text is too large to parse. */
 export function parseYaml(text: string): ParsedSettings | undefined {
@@ -24,7 +24,7 @@ function parseAs(language: "JSON" | "YAML", source: string): ParsedSettings | un
     const flaw = language === "YAML" ? flawOfYaml(Buffer.from(text), "utf-8", text) : undefined;
     if (flaw !== undefined) return invalid(flaw);
     const value = kubeletValue(document);
-    if (!isJsonObject(value)) return invalid("it contains no settings");
+    if (!isJsonObject(value)) return noSettings;
     const rest = text.slice(first.length);
     return settings(value, [...doubtsOf(document, language), ...(isBlank(rest) ? [] : [rest])]);
   } catch (error) {

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { mapStrings } from "../../../core/json";
+import { knownFields } from "../../../core/known-fields";
 import { digestOf } from "../../live-change";
 import { mayHoldCredential } from "../credentials";
 import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../declaration";
@@ -42,7 +43,8 @@ export function arrangeTree(files: NodeFiles, allNodes: readonly TreeNode[], bef
       const file = files[node.name]?.[path];
       if (file === undefined) continue;
       const [entry, content] = splitContent(file);
-      entries.push({ node, value: entry, earlier: entriesOf(before.index, node)?.[path] });
+      const earlierEntry = entriesOf(before.index, node)?.[path];
+      entries.push({ node, value: withTextOptions(entry, earlierEntry), earlier: earlierEntry });
       const earlier = before.contents[contentNameFor(before, path, node.name)];
       if (content !== undefined) texts.push({ node, value: content, earlier });
     }
@@ -90,6 +92,12 @@ function splitContent(file: FileDeclaration): readonly [FileDeclaration, string 
   }
   const { content, ...entry } = { content: undefined, ...file };
   return [entry, content];
+}
+
+/** The plugin has removed these options from the declaration, so they are taken from the index. */
+function withTextOptions(entry: FileDeclaration, earlier: FileDeclaration | undefined): FileDeclaration {
+  if (entry.kind !== "configuration" || earlier?.kind !== "configuration") return entry;
+  return { ...entry, ...knownFields({ keepLineEndings: earlier.keepLineEndings, checkSyntax: earlier.checkSyntax }) };
 }
 
 /** An edit keeps the old checksum until a capture replaces it, even if it moves to another template. */

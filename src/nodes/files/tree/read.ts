@@ -4,11 +4,16 @@ import * as fs from "node:fs";
 import { join, relative } from "node:path";
 import { editDistance } from "../../../core/edit-distance";
 import { inputError } from "../../../core/errors";
+import { mapValues } from "../../../core/json";
 import { plainMessages } from "../../../core/mistake";
-import { readUserBytes, readUserText } from "../../../core/user-file";
+import { encodingOf, readUserBytes, readUserText } from "../../../core/user-file";
 import { parseUserYaml } from "../../../core/user-yaml";
+import { digestOf } from "../../live-change";
 import { placeholdersIn } from "../../pod-template";
+import type { FileDeclaration } from "../declaration";
+import { earlierForms, plainText } from "../declared-text";
 import {
+  contentChecksum,
   contentName,
   contentNameFor,
   entriesOf,
@@ -37,22 +42,39 @@ function readIndex(folder: string): FileIndex {
 /** Reads the index and the contents that it lists. `secrets` holds the contents from the stack config file. */
 export function readTree(folder: string, secrets: Readonly<Record<string, string>>): FileTree {
   const index = readIndex(folder);
-  const names = Object.entries(index.nodes).flatMap(([node, own]) =>
-    [...Object.entries(index.common), ...Object.entries(own)]
-      .filter(([, entry]) => needsContent(entry))
-      .flatMap(([path]) => [contentName(path), contentName(path, node)]),
-  );
-  const plain = [...new Set(names)]
+  const namesOf = (isWanted: (entry: FileDeclaration) => boolean): readonly string[] =>
+    Object.entries(index.nodes).flatMap(([node, own]) =>
+      [...Object.entries(index.common), ...Object.entries(own)]
+        .filter(([, entry]) => isWanted(entry))
+        .flatMap(([path]) => [contentName(path), contentName(path, node)]),
+    );
+  const plain = [...new Set(namesOf(needsContent))]
     .filter((name) => fs.existsSync(join(folder, name)))
     .map((name) => [name, readContent(join(folder, name))]);
-  return { index, contents: { ...Object.fromEntries(plain), ...secrets }, secrets: Object.keys(secrets) };
+  const saved: FileTree = {
+    index,
+    contents: { ...Object.fromEntries(plain), ...secrets },
+    secrets: Object.keys(secrets),
+  };
+  const exact = namesOf((entry) => entry.kind === "configuration" && entry.keepLineEndings === true);
+  const contents = mapValues(saved.contents, (text, name) =>
+    exact.includes(name) ? text : restoreText(text, contentChecksum(saved, name)),
+  );
+  return { ...saved, contents };
+}
+
+/** Undoes what a checkout or an editor did to the line endings. The checksum shows which ones the node had at the capture. */
+function restoreText(saved: string, checksum: string | undefined): string {
+  return earlierForms(saved).find((form) => digestOf([form]) === checksum) ?? plainText(saved);
 }
 
 function readContent(file: string): string {
   const bytes = readUserBytes(file);
-  const text = bytes.toString("utf8");
-  if (!Buffer.from(text).equals(bytes)) throw inputError(`${file} is not UTF-8; save the file as UTF-8`);
-  return text;
+  try {
+    return new TextDecoder(encodingOf(bytes), { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch (cause) {
+    throw inputError(`${file} is not UTF-8; save the file as UTF-8`, { cause });
+  }
 }
 
 /** Returns a message for each content that is missing, is stored twice, or lacks a value on some node. */
