@@ -99,16 +99,36 @@ describe("declared certificates and kubeconfigs", () => {
     });
   });
 
-  it("are captured without a lost name only together with an adopted cluster", () => {
-    node.change("leaf $P/apiserver $P/ca /CN=kube-apiserver $(printf %s $server | sed s/DNS:api.example,//)");
-    const { containers } = observeNode(kubeadmWorld(1), "cp-0", node.declare());
-    const observations = [{ ...node.observe(node.declare(), true), containers }];
-    const namesWith = (history: object) => {
-      const { files } = updateFiles(node.declare(), observations, { backups: [], ...history }, () => undefined);
-      return files["cp-0"][`${pki}/apiserver.crt`].names;
-    };
-    expect(namesWith({})).to.include("DNS:api.example");
-    expect(namesWith({ isAdopted: true })).not.to.include("DNS:api.example");
+  describe("in `capture --update`", () => {
+    const path = `${pki}/apiserver.crt`;
+    function capture(names: string, more = {}) {
+      const before = node.declare(undefined, more);
+      before.nodes["cp-0"].files[path].names.push("DNS:old.example");
+      node.change(`leaf $P/apiserver $P/ca /CN=kube-apiserver $(printf %s $server | sed '${names}')`);
+      const { containers } = observeNode(kubeadmWorld(1), "cp-0", before);
+      const observations = [{ ...node.observe(before, true), containers }];
+      const { files, kept } = updateFiles(before, observations, { backups: [] }, () => undefined);
+      const { drifts } = planCertificates(node.declare(files["cp-0"], more), "cp-0", [node.observe()]);
+      return { names: files["cp-0"][path].names, drifts, reason: kept.find((file) => file.path === path)?.reason };
+    }
+
+    it("lose a name that no client uses, and gain a new one", () => {
+      const { names, drifts, reason } = capture("s/$/,DNS:new.example/");
+      expect(names).to.include("DNS:new.example").and.not.include("DNS:old.example");
+      expect([drifts, reason]).to.deep.equal([[], undefined]);
+    });
+
+    for (const [use, lost, more] of [
+      ["a kubeconfig", "DNS:api.example"],
+      ["the node", "IP:10.0.0.11"],
+      ["the Service", "IP:10.96.0.1"],
+      ["the certificate settings", "DNS:old.example", { certificates: { names: ["old.example"] } }],
+    ] as const)
+      it(`keep a lost name of ${use}`, () => {
+        const { names, reason } = capture(`s/${lost},//; s/,${lost}$//`, more);
+        expect(names).to.include(lost);
+        expect(reason).to.contain(lost.replace(/^\w+:/, ""));
+      });
   });
 
   it("are in sync after a renewal with new keys, an added name and a move to that name", () => {

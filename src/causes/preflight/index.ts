@@ -2,7 +2,7 @@
 
 import type { Finding } from "../../core/finding";
 import { findingWithoutPasswords } from "../../core/password";
-import type { NodeObservation } from "../../nodes/observation";
+import type { NodeObservation, ObservedNode } from "../../nodes/observation";
 import { type NodeFacts, nodeFacts } from "../node-facts";
 import { checkCertificates } from "./certificates";
 import { checkEncryptionKeys, checkEncryptionLoaded } from "./encryption";
@@ -12,7 +12,7 @@ import { checkEtcdUpgrade } from "./etcd-upgrade";
 import { checkFiles } from "./files";
 import { checkImages } from "./images";
 import { checkApiReferences, checkCgroups, checkKubeletSettings } from "./kubelet";
-import { type NodeCheck, notChecked } from "./risk";
+import { type NodeCheck, notChecked, notCheckedCode } from "./risk";
 import { checkUnits } from "./units";
 import { checkWebhooks } from "./webhooks";
 
@@ -43,6 +43,15 @@ export function findRisks(observations: readonly NodeObservation[], manifestDire
   ];
   const sorted = ["fault", "note"].flatMap((wanted) => found.filter(({ severity }) => severity === wanted));
   return sorted.map(findingWithoutPasswords);
+}
+
+/** Returns what a node's manifests and settings need at their next start and lack, and what could not be checked. */
+export function findStartRisks(observation: ObservedNode, manifestDirectory: string): readonly Finding[] {
+  const node = nodeFacts(observation, new Set(), manifestDirectory);
+  return [checkSections, checkKubeletSettings, checkImages, checkFiles]
+    .flatMap((check) => run(check, node, [node]))
+    .filter(({ severity, code }) => severity === "fault" || code === notCheckedCode)
+    .map(findingWithoutPasswords);
 }
 
 function run(check: NodeCheck, node: NodeFacts, nodes: readonly NodeFacts[]): readonly Finding[] {

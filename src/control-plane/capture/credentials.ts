@@ -2,6 +2,7 @@
 
 import { describeFault } from "../../certificates/fault-text";
 import { issuedFault } from "../../certificates/plan/issued";
+import { altNameOf, checkNames } from "../../certificates/rules";
 import type { DeclaredFiles, FileDeclaration } from "../../nodes/files/declaration";
 import { observedNode, valueIn } from "../../nodes/observation";
 import { issuedFactsOf } from "../plan/certificates/declared-credentials";
@@ -10,14 +11,10 @@ import { planKeyFiles } from "../plan/keys/files";
 import { type KeyFacts, storedKeyScans } from "../plan/keys/sources";
 import { allKeyStates, matches, partnersOf } from "../plan/keys/states";
 import { objectToEncryption } from "./encryption";
+import { hostsLeadingTo } from "./hosts";
 
-/** Returns why the live file may not replace its declared entry, or undefined if it may. `mayDrop` judges the names that a certificate has lost. */
-export function objectToUpdate(
-  facts: KeyFacts,
-  node: string,
-  path: string,
-  mayDrop: (hosts: readonly string[]) => boolean = () => false,
-): string | undefined {
+/** Returns why the live file may not replace its declared entry, or undefined if it may. */
+export function objectToUpdate(facts: KeyFacts, node: string, path: string): string | undefined {
   const { controlPlane, observations, history } = facts;
   const seen = valueIn(observedNode(observations, node)?.certificates);
   const entry = controlPlane.nodes[node]?.files?.[path];
@@ -35,9 +32,10 @@ export function objectToUpdate(
     // guard: capture-without-issuer
     if (entry.authority !== undefined && !seen.authorities.some((ca) => ca.path === entry.authority))
       return `its CA ${entry.authority} is missing or damaged`;
-    const fault = issuedFault(path, entry, issuedFactsOf(controlPlane, node, seen));
-    // kubespray lists every host in each certificate, and issues them again without a host that it has replaced.
-    if (fault?.kind === "name-missing" && mayDrop(fault.hosts)) return undefined;
+    // A certificate may lose a name that no client uses.
+    const used = hostsLeadingTo(facts, node).filter((host) => checkNames(entry.names ?? [], [host]) === undefined);
+    const needed = { ...entry, names: used.map(altNameOf) };
+    const fault = issuedFault(path, needed, issuedFactsOf(controlPlane, node, seen));
     // The owner may have changed the endpoint or renamed the node.
     const isDamage = fault !== undefined && !["kubeconfig-wrong-server", "wrong-subject"].includes(fault.kind);
     return isDamage ? `it ${describeFault(fault)}` : undefined;

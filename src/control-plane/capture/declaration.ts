@@ -1,5 +1,5 @@
 // Decides what `quorate capture --update` copies into the declaration ("adopts"). It adopts a declared pod's live manifest if that
-// manifest differs from the declaration and is proven to work.
+// manifest differs from the declaration and is proven to work, and it removes a deleted pod that nothing needs.
 // A pod that is broken, or was not observed, keeps its declaration, so that a fault never becomes the intended state. There is one
 // exception: settings that `up` refuses to revert are adopted even from a broken pod, because otherwise `up` could not repair that pod.
 
@@ -15,9 +15,12 @@ import { viewOf } from "../../etcd/plan/assess/views";
 import { podNameOf } from "../../etcd/runners";
 import { resolveMember } from "../../etcd/settings";
 import { lowerVersion } from "../../etcd/version";
-import { manifestFileName, podSchema } from "../../nodes/declaration";
+import { podSchema } from "../../nodes/declaration";
 import { describeUnreadable } from "../../nodes/drift";
+import { isEtcdPod } from "../../nodes/etcd/pod";
+import { liveManifest } from "../../nodes/files/mounts";
 import {
+  containersOf,
   type ManifestFile,
   type NodeObservation,
   type ObservedNode,
@@ -28,21 +31,22 @@ import { alignPod, canonicalPod } from "../../nodes/plan/canonical-pod";
 import { declaredPods, manifestOf, podChanges } from "../../nodes/plan/drift";
 import { assessPodHealth } from "../../nodes/plan/pod-health";
 import { isPodStable } from "../../nodes/plan/pod-stability";
-import { podName } from "../../nodes/pod";
+import { controlPlaneComponents, podName } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { adoptLiveChanges } from "../plan/changes/adopt";
 import { findLiveChanges } from "../plan/changes/outdated";
 import type { History } from "../plan/history";
 import { guardEtcd, noHistory } from "../plan/propose/etcd";
 import { type FilesUpdate, updateFiles } from "./files";
+import { findNodeProblem } from "./health";
 import type { FileOrigin } from "./node-files";
 
 /** A manifest that replaces the declared one. */
 export interface AdoptedPod {
   readonly node: string;
   readonly pod: string;
-  /** The new declared Pod, without etcd's membership flags. */
-  readonly manifest: JsonObject;
+  /** The new declared Pod, without etcd's membership flags. Undefined if the pod is removed. */
+  readonly manifest: JsonObject | undefined;
   /** `observed` is the new declared value, `desired` the old one. */
   readonly changes: readonly PropertyChange[];
 }
@@ -87,7 +91,9 @@ export function updateDeclaration(
     for (const [pod, wanted] of declaredPods(declaration)) {
       const file = manifestOf(observed, pod);
       if (file === undefined) {
-        kept.push({ node, pod, kind: "faulty", reason: "its manifest is missing" });
+        const objection = removalObjection(declared, observations, history, observed, pod);
+        if (objection === undefined) adopted.push({ node, pod, manifest: undefined, changes: podChanges({}, wanted) });
+        else kept.push({ node, pod, ...objection });
         continue;
       }
       if (file.content.kind !== "pod") {
@@ -106,21 +112,26 @@ export function updateDeclaration(
     }
   }
   adopted.push(...adoptLastingSettings(declared, observations, history, kept));
+  const withPods = mapValues(declared.nodes, (declaration, name) => {
+    const staticPods = { ...declaration.staticPods };
+    for (const { pod, manifest } of adopted.filter(({ node }) => node === name)) {
+      if (manifest === undefined) delete staticPods[pod];
+      else staticPods[pod] = manifest;
+    }
+    return { ...declaration, staticPods };
+  });
   const nodeFiles = updateFiles(
     declared,
     observations,
     history,
-    (node) => findProblem(declared, observations, history, node),
+    (node, file) => {
+      const findMemberProblem = () => memberObjection(declared, observations, history, node.node)?.reason;
+      return findNodeProblem({ ...declared, nodes: withPods }, node, findMemberProblem, file);
+    },
     origin,
+    withPods,
   );
-  const nodes = mapValues(declared.nodes, (declaration, name) => {
-    const pods = adopted.filter(({ node }) => node === name).map(({ pod, manifest }) => [pod, manifest] as const);
-    return {
-      ...declaration,
-      staticPods: { ...declaration.staticPods, ...Object.fromEntries(pods) },
-      ...knownFields({ files: nodeFiles.files[name] }),
-    };
-  });
+  const nodes = mapValues(withPods, (node, name) => ({ ...node, ...knownFields({ files: nodeFiles.files[name] }) }));
   const etcdVersion = etcdVersionChange(declared, observations);
   if (etcdVersion === undefined || declared.etcd === undefined)
     return { declaration: { ...declared, nodes }, adopted, kept, nodeFiles };
@@ -149,18 +160,33 @@ function adoptLastingSettings(
   });
 }
 
-/** Returns why a node is not healthy, if it is not. */
-function findProblem(
+/** Returns why a pod without a manifest counts as lost, or undefined if the node works without it. */
+// guard: adopt-lost-pod
+function removalObjection(
   declared: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   history: History,
   node: ObservedNode,
-): string | undefined {
-  const pods = Object.keys(declared.nodes[node.node]?.staticPods ?? {});
-  const idle = pods.find((pod) => !isPodStable(node, pod, manifestFileName(pod)));
-  return idle === undefined
-    ? memberObjection(declared, observations, history, node.node)?.reason
-    : `${idle} is not running steadily`;
+  pod: string,
+): Reason | undefined {
+  const lost = (why?: string): Reason => ({
+    kind: "faulty",
+    reason: `its manifest is missing${why ? `, and ${why}` : ""}`,
+  });
+  const own = declared.nodes[node.node];
+  const { [pod]: wanted = {}, ...others } = own?.staticPods ?? {};
+  if (controlPlaneComponents.includes(pod) || isEtcdPod(wanted) || Object.keys(others).length === 0) return lost();
+  const applied = history.lastApplied?.[node.node];
+  if (applied !== undefined && applied[pod] === undefined) return lost("`up` has not created the pod yet");
+  const renamed = liveManifest(node, pod);
+  if (renamed !== undefined) return lost(`${renamed.fileName} defines the Pod`);
+  if (containersOf(node, pod)?.some(({ state }) => state === "running") ?? true)
+    return { kind: "unproven", reason: "its manifest is missing, but the pod may still be running" };
+  // The pod may have been a load balancer, so the node must pass the same checks as for a hosts file.
+  const findMemberProblem = () => memberObjection(declared, observations, history, node.node)?.reason;
+  const nodes = { ...declared.nodes, ...(own && { [node.node]: { ...own, staticPods: others } }) };
+  const problem = findNodeProblem({ ...declared, nodes }, node, findMemberProblem, { kind: "shared", entries: {} });
+  return problem === undefined ? undefined : lost(problem);
 }
 
 function whyUnobserved(observations: readonly NodeObservation[], name: string): string {

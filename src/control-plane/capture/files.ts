@@ -11,7 +11,7 @@ import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../../nod
 import { diffFile } from "../../nodes/files/formats";
 import { updatedLabel } from "../../nodes/files/labels";
 import type { ObservedFile } from "../../nodes/files/observation";
-import { observedFile, readersOf, readersOlderThan } from "../../nodes/files/readers";
+import { observedFile, readersOf } from "../../nodes/files/readers";
 import { entryDigest } from "../../nodes/files/tree/checksums";
 import { type NodeObservation, type ObservedNode, observedNode } from "../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -19,15 +19,16 @@ import { declareCredentials } from "../discover/credentials";
 import { discoverFiles } from "../discover/files";
 import { moveOf } from "../plan/certificates/names";
 import { compare } from "../plan/changes/guard";
-import { findFormerHosts } from "../plan/gate/former-hosts";
 import type { History } from "../plan/history";
 import type { KeyFacts } from "../plan/keys/sources";
-import { guardEtcd } from "../plan/propose/etcd";
+import { adoptAttributes } from "./attributes";
 import { objectToUpdate, rotatedOnPeers } from "./credentials";
+import { adoptDeletions } from "./deletions";
 import { asUnverified, objectToEncryption } from "./encryption";
 import {
   type FileOrigin,
   findIdleReader,
+  findStaleReader,
   hasUnappliedEdit,
   isCredential,
   type KeptFile,
@@ -52,19 +53,19 @@ export interface AdoptedFile {
   readonly changes: readonly PropertyChange[];
 }
 
-/** A node gets its first files only while it is healthy. `findProblem` returns why it is not. */
+/**
+ * A node gets its first files only while it is healthy. `findProblem` returns why it is not, or what may fail because of one file.
+ * `nodes` have the adopted manifests.
+ */
 export function updateFiles(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   history: History,
-  findProblem: (node: ObservedNode) => string | undefined,
+  findProblem: (node: ObservedNode, file?: FileDeclaration) => string | undefined,
   origin?: FileOrigin,
+  nodes = controlPlane.nodes,
 ): FilesUpdate {
   const comparison = compare(controlPlane, observations, history.lastApplied);
-  const former = findFormerHosts(
-    controlPlane,
-    guardEtcd(controlPlane, observations, history, () => [])?.plan.assessment,
-  );
   const files: Record<string, DeclaredFiles | undefined> = {};
   const kept: KeptFile[] = [];
   const wanted = (all: DeclaredFiles) =>
@@ -73,30 +74,36 @@ export function updateFiles(
     files[name] = declared.files;
     const node = observedNode(observations, name);
     if (node?.files === undefined) continue;
-    const problem = findProblem(node);
+    const problem = declared.files === undefined ? findProblem(node) : undefined;
     const unknown = [node.files, node.certificates].find((section) => section?.kind === "unknown");
     if (unknown !== undefined) kept.push({ node: name, kind: "unobserved", reason: unknown.reason });
-    else if (declared.files === undefined && problem !== undefined)
-      kept.push({ node: name, kind: "unhealthy", reason: problem });
+    else if (problem !== undefined) kept.push({ node: name, kind: "unhealthy", reason: problem });
     else if (isAtFormerAddress(controlPlane, node))
       kept.push({ node: name, kind: "edited", reason: "its new address is not applied yet" });
     else {
       const found = wanted(discoverFiles(node));
-      const live = { node, found, problem, comparison, origin };
-      const update = updateNodeFiles(live, declared);
-      const mayDrop = (hosts: readonly string[]): boolean =>
-        problem === undefined && (history.isAdopted === true || hosts.some((host) => former.includes(host)));
-      const credentials = updateCredentials({ controlPlane, observations, history }, live, mayDrop);
-      const all = { ...update.files, ...credentials.files };
-      if (Object.keys(all).length > 0) files[name] = all;
-      kept.push(...update.kept, ...credentials.kept);
+      const live: NodeUpdate = {
+        node,
+        declared,
+        found,
+        findProblem: (file) => findProblem(node, file),
+        comparison,
+        origin,
+      };
+      const contents = updateNodeFiles(live);
+      const credentials = updateCredentials({ controlPlane, observations, history }, live);
+      const all = { ...contents.files, ...credentials.files };
+      const rest = adoptDeletions(live, all, nodes[name]?.staticPods ?? {}, [...contents.kept, ...credentials.kept]);
+      const attributes = adoptAttributes(live, rest.files);
+      if (Object.keys(all).length > 0) files[name] = attributes.files;
+      kept.push(...rest.kept, ...attributes.kept.filter(({ path }) => !rest.kept.some((file) => file.path === path)));
     }
   }
   return { files, kept };
 }
 
 /** Returns the new entries of a node's keys, certificates and kubeconfigs. */
-function updateCredentials(facts: KeyFacts, update: NodeUpdate, mayDrop: (hosts: readonly string[]) => boolean) {
+function updateCredentials(facts: KeyFacts, update: NodeUpdate) {
   const { node, found } = update;
   const declared = facts.controlPlane.nodes[node.node]?.files ?? {};
   const parsed = declareCredentials(node);
@@ -115,12 +122,10 @@ function updateCredentials(facts: KeyFacts, update: NodeUpdate, mayDrop: (hosts:
     const live = seen?.kind === old.kind ? keepingAttributes(old, seen, observed) : undefined;
     if (isEqualJson(live as JsonObject, declared[path] as JsonObject)) continue;
     const idle = live && findIdleReader(node, live);
-    const reason =
-      objectToUpdate(facts, node.node, path, mayDrop) ?? (idle && `${idle} is not running steadily with it`);
+    const reason = objectToUpdate(facts, node.node, path) ?? (idle && `${idle} is not running steadily with it`);
     // A key counts at once, because its reader may load it at any time. A kubeconfig's new server may be a typo.
-    const needsLoad =
-      declared[path]?.kind === "issued" && live !== undefined && observed !== undefined && path.endsWith(".conf");
-    const [stale] = needsLoad ? readersOlderThan(node, readersOf(old), observed) : [];
+    const needsLoad = declared[path]?.kind === "issued" && live !== undefined && path.endsWith(".conf");
+    const stale = needsLoad ? findStaleReader(update, path, readersOf(old)) : undefined;
     const isReplaced = isCredential(declared[path]) && live !== undefined && entryDigest(live) !== entryDigest(old);
     const unproven = objectToEncryption(facts, node.node, path);
     if (unproven !== undefined && live !== undefined && declared[path] === undefined) files[path] = asUnverified(live);
@@ -147,7 +152,7 @@ function editConflict(node: string, path: string, { kind }: FileDeclaration): Ke
   return { node, path, kind: "conflict", reason: "its fingerprint was edited in the project", nextStep };
 }
 
-/** A changed owner, mode or label is drift. */
+/** `adoptAttributes` decides about the owner and mode. */
 function keepingAttributes(old: FileDeclaration, live: FileDeclaration, observed?: ObservedFile): FileDeclaration {
   if (old.kind === "shared" || live.kind === "shared") return live;
   const { owner: _owner, mode: _mode, label: _label, ...rest } = live;

@@ -1,19 +1,23 @@
 // Decides which live files `quorate capture --update` adopts. It adopts a file that is valid and that its readers work with. Damage and
 // the owner's unapplied edits keep their declaration.
 
-import { posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Advice } from "../../core/advice";
-import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { manifestFileName, type NodeDeclaration } from "../../nodes/declaration";
 import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../../nodes/files/declaration";
-import { describeFileDrift, type FileDrift } from "../../nodes/files/drift";
+import type { FileDrift } from "../../nodes/files/drift";
 import { isMembershipChange } from "../../nodes/files/formats";
 import { hostAddresses } from "../../nodes/files/formats/hosts";
 import { updatedLabel } from "../../nodes/files/labels";
 import { isPattern, matchesPattern } from "../../nodes/files/patterns";
-import { observedFile, observedService, readerStart, withoutUnitSuffix } from "../../nodes/files/readers";
+import {
+  observedFile,
+  observedService,
+  readerStart,
+  readersOlderThan,
+  withoutUnitSuffix,
+} from "../../nodes/files/readers";
 import { entryDigest } from "../../nodes/files/tree/checksums";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
 import { diffFiles, entryFor, isAlteredProgram, withoutWriters } from "../../nodes/plan/file-drift";
@@ -22,6 +26,7 @@ import { entryPath, liveDigest } from "../plan/changes/applied-files";
 import { appliedFile, describeDamage, findUpgrades } from "../plan/changes/file-changes";
 import { apiServer, isWrittenByKubeadm, withVersions } from "../plan/changes/file-versions";
 import type { Comparison } from "../plan/changes/live-changes";
+import { needsHostsEntry } from "./hosts";
 
 export interface KeptFile {
   readonly node: string;
@@ -44,21 +49,24 @@ export type Objection = Pick<KeptFile, "kind" | "reason" | "nextStep">;
 
 export interface NodeUpdate {
   readonly node: ObservedNode;
+  readonly declared: NodeDeclaration;
   /** What the search found on the node. */
   readonly found: DeclaredFiles;
-  /** Why the node is not healthy. A running kubelet or etcd alone does not prove that its settings are right. */
-  readonly problem: string | undefined;
+  /** Returns a failure that the file may cause. A running kubelet or etcd alone does not prove that its settings are right. */
+  readonly findProblem: (file: FileDeclaration) => string | undefined;
   readonly comparison: Comparison;
   readonly origin: FileOrigin | undefined;
 }
 
-/** Returns a node's new entries. Keys and certificates are left as declared. */
-export function updateNodeFiles(update: NodeUpdate, declaration: NodeDeclaration) {
-  const { node, found, comparison } = update;
+/** Returns a node's entries with their new contents. Keys, certificates, missing files, owners and modes are left as declared. */
+export function updateNodeFiles(update: NodeUpdate) {
+  const { node, declared: declaration, found, comparison } = update;
   const declared = declaration.files ?? {};
   const files = { ...declared };
   const kept: KeptFile[] = [];
-  const drifts = diffFiles(node, withoutWriters(declaration)).filter(({ path }) => entryFor(declared, path));
+  const drifts = diffFiles(node, withoutWriters(declaration)).filter(
+    ({ kind, path }) => kind !== "file-attributes" && entryFor(declared, path),
+  );
   const stamp = (path: string, file: FileDeclaration) => {
     const checksum = file.kind === "packaged" ? observedFile(node, path)?.checksum : undefined;
     const writtenBy = "content" in file ? observedFile(node, path)?.writtenBy : undefined;
@@ -78,14 +86,7 @@ export function updateNodeFiles(update: NodeUpdate, declaration: NodeDeclaration
       const entries =
         old.kind === "shared" && live?.kind === "shared" ? { ...live.entries, ...old.entries } : undefined;
       files[path] = stamp(path, { ...old, ...mergeReaders(old, found[path]), ...knownFields({ entries }) });
-    } else if (
-      drift?.kind === "file-missing" &&
-      old !== undefined &&
-      wasMoved(update, path, old, declared) &&
-      !hasUnappliedEdit(update, path, old)
-    )
-      delete files[path];
-    else {
+    } else {
       const objection =
         (old && drift && changeObjection(update, drift, old)) ?? proofObjection(update, path, live, drift);
       if (objection !== undefined) kept.push({ node: node.node, path, ...objection });
@@ -123,7 +124,13 @@ function liveEntry(
   const { text, owner, mode } = observedFile(node, path) ?? {};
   if (old !== undefined && isAlteredProgram(node, path, old)) return old;
   if (old?.kind === "shared" && text !== undefined) {
-    const entries = mapValues(old.entries, (_, name) => [...hostAddresses(text, name)]);
+    const entries = Object.fromEntries(
+      Object.entries(old.entries).flatMap(([name, declared]) => {
+        const addresses = hostAddresses(text, name);
+        const isDropped = addresses.length === 0 && declared.length > 0;
+        return isDropped ? [] : [[name, addresses]];
+      }),
+    );
     return { ...old, entries: { ...(found[path]?.kind === "shared" && found[path].entries), ...entries } };
   }
   if (old?.kind !== "configuration" || text === undefined) return found[path];
@@ -135,25 +142,6 @@ function liveEntry(
     content: text,
     ...(isUpgraded && knownFields({ owner: old.owner && owner, mode: old.mode && mode })),
   };
-}
-
-/** Detects a file that a package upgrade has moved, such as a drop-in from /etc to /usr/lib. */
-function wasMoved(
-  { node, found, comparison }: NodeUpdate,
-  path: string,
-  old: FileDeclaration,
-  declared: DeclaredFiles,
-): boolean {
-  const isSuccessor = ([other, file]: [string, FileDeclaration]) =>
-    declared[other] === undefined &&
-    !("absent" in file) &&
-    posix.basename(other) === posix.basename(path) &&
-    isDeepStrictEqual(file.services, old.services);
-  return (
-    Object.entries(found).some(isSuccessor) &&
-    findUpgrades(node, path, old, comparison).length > 0 &&
-    findIdleReader(node, old) === undefined
-  );
 }
 
 export function hasUnappliedEdit(
@@ -178,7 +166,6 @@ function changeObjection(update: NodeUpdate, drift: FileDrift, old: FileDeclarat
   const { path } = drift;
   if (valueIn(node.files)?.records?.some((record) => record.path === path && record.state === "pending"))
     return { kind: "faulty", reason: "`up` has not finished changing it" };
-  if (drift.kind === "file-attributes") return { kind: "faulty", reason: describeFileDrift(drift) };
   // A membership setting differs only if it would break etcd's next start.
   if ("changes" in drift && drift.changes.some(isMembershipChange))
     return { kind: "faulty", reason: "one of its membership settings would break etcd's next start" };
@@ -204,26 +191,42 @@ function changeObjection(update: NodeUpdate, drift: FileDrift, old: FileDeclarat
 /** Returns why a live file is not proven to work. */
 // guard: adopt-unproven-file
 function proofObjection(
-  { node, comparison, problem }: NodeUpdate,
+  update: NodeUpdate,
   path: string,
   live: FileDeclaration | undefined,
   drift: FileDrift | undefined,
 ): Objection | undefined {
+  const { node, declared, comparison } = update;
   if (live === undefined)
     return { kind: "faulty", reason: observedFile(node, path)?.detail ?? "its content cannot be stored" };
-  if (live.kind === "shared" && Object.values(live.entries).some((addresses) => addresses.length === 0))
-    return { kind: "faulty", reason: "it has lost an entry" };
+  const old = declared.files?.[path];
+  const lost = Object.entries(old?.kind === "shared" ? old.entries : {})
+    .filter(([name]) => live.kind === "shared" && !(name in live.entries))
+    .find(([name]) => needsHostsEntry(comparison.controlPlane, node, name));
+  if (lost !== undefined)
+    return { kind: "faulty", reason: `it has lost the entry for ${lost[0]}, which the node uses` };
   const damage = "content" in live && live.content?.trim() ? describeDamage(node, path) : undefined;
   if (damage !== undefined) return { kind: "faulty", reason: damage };
   const idle = findIdleReader(node, live);
   if (idle !== undefined) return { kind: "faulty", reason: `${idle} is not running steadily with it` };
-  if (problem !== undefined && live.pods === undefined) return { kind: "faulty", reason: problem };
-  const [stale] = drift?.notLoadedBy ?? [];
+  const problem = update.findProblem(live);
+  if (problem !== undefined) return { kind: "faulty", reason: problem };
+  const stale = findStaleReader(update, path, drift?.notLoadedBy ?? []);
   if (stale === undefined) return undefined;
   // `kubeadm upgrade` does not restart the kubelet.
   const upgraded = findUpgrades(node, path, live, comparison).map(({ reader }) => reader);
   if (isWrittenByKubeadm(path) && isDeepStrictEqual(upgraded, [apiServer])) return undefined;
   return { kind: "unloaded", reason: `${stale} has not loaded it yet` };
+}
+
+/** Returns a reader that started before the content changed. A `chmod` or `chown` after its start does not count. */
+export function findStaleReader({ node, declared }: NodeUpdate, path: string, readers: readonly string[]) {
+  const live = observedFile(node, path);
+  if (live === undefined) return undefined;
+  const hasNewAttributes = diffFiles(node, declared).some((own) => own.kind === "file-attributes" && own.path === path);
+  // Without that explanation, an old modification time may have come with `mv` or `cp -p`.
+  const changedAtSeconds = (hasNewAttributes ? live.modifiedAtSeconds : undefined) ?? live.changedAtSeconds;
+  return readersOlderThan(node, readers, { ...live, changedAtSeconds })[0];
 }
 
 export function findIdleReader(node: ObservedNode, { services = [], pods = [] }: FileDeclaration): string | undefined {

@@ -16,7 +16,13 @@ export function findVerifiedNodes(
   if (marked.length === 0 || kept.length > 0) return [];
   // The observations were not made for the files that this update adds.
   const nodes = mapValues(declaration.nodes, ({ files: _files, ...node }) => node);
-  const { drifts, blockers, problems } = planOnce({ controlPlane: { ...declaration, nodes }, observations, history });
+  // The API checks may still be pending after a repair, and do not bear on the declaration.
+  const seen = observations.map((node) => (node.kind === "observed" ? { ...node, api: undefined } : node));
+  const { drifts, blockers, problems } = planOnce({
+    controlPlane: { ...declaration, nodes },
+    observations: seen,
+    history,
+  });
   // guard: verify-broken-cluster
   if (drifts.length + blockers.length + problems.length > 0) return [];
   return marked;

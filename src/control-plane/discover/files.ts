@@ -112,21 +112,25 @@ function readersOf(references: readonly FoundFile[]) {
   return knownFields({ services: all("services"), pods: all("pods") });
 }
 
-/** Keeps the entries for this node, its peers, and the hosts that its kubeconfigs, flags and settings name. */
-function declareHosts({ text = "" }: ObservedFile, node: ObservedNode): FileDeclaration | undefined {
-  const { files = [], search } = valueIn(node.files) ?? {};
-  const { hostName = "", kubeletNodeName = "" } = valueIn(node.host) ?? {};
-  const settings = [
+/** Returns the node's command lines and the texts of its observed files. */
+export function settingsOn(node: ObservedNode): readonly string[] {
+  return [
     ...intendedPods(node).flatMap(containersIn).flatMap(commandLineOf),
     ...(valueIn(node.etcdInstallation)?.flags ?? []),
-    ...files.map(settingsIn),
+    ...(valueIn(node.files)?.files ?? []).map(settingsIn),
   ];
+}
+
+/** Keeps the entries for this node, its peers, and the hosts that its kubeconfigs, flags and settings name. */
+function declareHosts({ text = "" }: ObservedFile, node: ObservedNode): FileDeclaration | undefined {
+  const { search } = valueIn(node.files) ?? {};
+  const { hostName = "", kubeletNodeName = "" } = valueIn(node.host) ?? {};
   const names = [
     "localhost",
     hostName,
     kubeletNodeName,
     ...(search?.hostNames ?? []),
-    ...settings.flatMap(hostNamesIn),
+    ...settingsOn(node).flatMap(hostNamesIn),
   ];
   const entries = [...new Set(names.map((name) => name.toLowerCase()))]
     .sort()

@@ -74,7 +74,7 @@ function brokenServerFaults(observations: readonly NodeObservation[]): readonly 
   });
 }
 
-/** `capture --update` takes in neither damage nor a changed owner or mode. */
+/** `capture --update` adopts no damage, and no looser mode. */
 function nextStepFor({ kind }: FileDrift, isDamaged: boolean): Advice {
   if (kind === "file-pending") return advice`run ${quorate("up")}`;
   if (isDamaged || kind === "file-attributes") return advice`run ${quorate("preview")} to see the repair plan`;

@@ -20,6 +20,9 @@ const observedFileSchema = z.object({
     .optional()
     .describe("The SELinux label. Absent if SELinux is off."),
   changedAtSeconds: seconds.optional(),
+  modifiedAtSeconds: seconds
+    .optional()
+    .describe("Only after a search. The time of the content, or for a missing file that of the nearest directory."),
   sha256: z.string().optional().describe("Of the bytes. Absent for a program."),
   checksum: z
     .string()

@@ -101,6 +101,7 @@ export function filesVariables(request: FilesRequest, archiveDirectory: string) 
     }));
   return {
     paths,
+    isSearch: request.isSearch,
     packaged,
     headerBytes,
     patterns,

@@ -38,6 +38,7 @@ export function parseFiles(stdout: string, request: FilesRequest): FilesObservat
         path,
         ...describeFile(path, output, request),
         ...knownFields({ target: output.targets.get(path), label: output.labels.get(path) }),
+        ...(request.isSearch && knownFields({ modifiedAtSeconds: modificationTime(path, output) })),
       };
       if (file.text === undefined) return file;
       const own = request.readers.filter((reader) => reader.paths.some((other) => matchesPattern(other, path)));
@@ -70,6 +71,7 @@ function indexOutput(text: string, records: readonly ProbeRecord[]) {
     contents,
     hashes: new Map(sums.map(([, sum, path = ""]) => [path.replaceAll("\\\\", "\\"), sum])),
     missing: new Set(pathsAfter("missing")),
+    removals: pairs("removed"),
     keys: new Set(pathsAfter("key")),
     labels: parseLabels(records, pathsAfter("label")),
     targets: pairs("link"),
@@ -92,6 +94,10 @@ function indexOutput(text: string, records: readonly ProbeRecord[]) {
     damages: pairs("damaged"),
     problems: pairs("unknown"),
   };
+}
+
+function modificationTime(path: string, { attributes, removals }: ReturnType<typeof indexOutput>): number | undefined {
+  return Math.floor(attributes.get(path)?.modifiedAtSeconds ?? Number(removals.get(path))) || undefined;
 }
 
 function parseAttributes(line: string) {

@@ -12,7 +12,8 @@ export type ManifestFiles = ReadonlyMap<string, string>;
 interface NodePod {
   readonly node: string;
   readonly pod: string;
-  readonly manifest: JsonObject;
+  /** Undefined if the pod is removed from the node. */
+  readonly manifest: JsonObject | undefined;
 }
 
 /**
@@ -62,6 +63,16 @@ export function updateManifests(
       else if (best === undefined || !served(best).includes(edit))
         files.set(`${edit.node.name}/${pod}.yaml`, edit.text);
     }
+    const removed = adopted
+      .filter((entry) => entry.pod === pod && entry.manifest === undefined)
+      .map(({ node }) => node);
+    if (common !== undefined && sharing.some(({ name }) => removed.includes(name))) {
+      for (const { name } of sharing) {
+        if (fileOfPod(files, pod, name) === common) files.set(`${name}/${pod}.yaml`, files.get(common) ?? "");
+      }
+      for (const extension of ["yml", "yaml"]) files.delete(`${pod}.${extension}`);
+    }
+    for (const name of removed) for (const extension of ["yml", "yaml"]) files.delete(`${name}/${pod}.${extension}`);
     // After a rolling upgrade the node-specific files equal the common file again, so they can be removed.
     for (const { name } of sharing) {
       const own = fileOfPod(files, pod, name);

@@ -70,6 +70,29 @@ describe("quorate capture --update, on simulated nodes", function () {
     expectWording(expectExit(await update("--yes"), 0));
   });
 
+  it("removes a deleted pod node by node, without showing its password", async () => {
+    const container = { name: "agent", image: "registry.k8s.io/pause:3.10", command: ["agent", "--password=hunter22"] };
+    const metadata = { name: "agent", namespace: "kube-system" };
+    const pod = { apiVersion: "v1", kind: "Pod", metadata, spec: { hostNetwork: true, containers: [container] } };
+    const original = Object.keys(allFiles());
+    fs.writeFileSync(place("demo/manifests/agent.yaml"), stringify(pod));
+    await site.inject({ kind: "unreachable", node: "cp-2", level: "connect", message: "no route" });
+    expect(expectExit(await update("--yes"), 4))
+      .to.include("cp-0, cp-1: agent (removed)")
+      .and.not.include("hunter22");
+    expect(Object.keys(allFiles())).to.have.members([...original, "demo/manifests/cp-2/agent.yaml"]);
+    await site.inject({ kind: "reachable", node: "cp-2" });
+    expectExit(await update("--yes"), 0);
+    expect(Object.keys(allFiles())).to.have.members(original);
+    expect(await plannedWrites()).to.deep.equal([]);
+  });
+
+  it("adopts a change, and warns of an image that its node lacks", async () => {
+    await site.inject(ownerEdit("cp-0"));
+    await site.inject({ kind: "image-missing", node: "cp-0", image: "registry.k8s.io/kube-apiserver:v1.33.0" });
+    expectWording(expectExit(await update("--yes"), 0));
+  });
+
   it("writes nothing for a preview, without confirmation, or with options that name nodes", async () => {
     const original = allFiles();
     await site.inject(ownerEdit("cp-0", "--db-password=hunter2"));

@@ -1,9 +1,9 @@
 // Runs the probe's files section on a temporary directory.
 
 import { execFileSync } from "node:child_process";
-import { chmodSync, existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { chmodSync, existsSync, readFileSync, rmSync, symlinkSync, utimesSync } from "node:fs";
 import { expect } from "chai";
-import { declaredFilesSections } from "../../../src/control-plane/probe/files";
+import { declaredFilesSections, filesScript } from "../../../src/control-plane/probe/files";
 import { parseFingerprint } from "../../../src/control-plane/probe/fingerprint";
 import { fingerprintScripts } from "../../../src/control-plane/probe/fingerprint-script";
 import { parseSections } from "../../../src/control-plane/probe/probe";
@@ -11,6 +11,8 @@ import { keepOutput, reuseOutput } from "../../../src/control-plane/probe/reuse-
 import { matchesPattern } from "../../../src/nodes/files/patterns";
 import { sha256Of } from "../../../src/nodes/files/record";
 import { valueIn } from "../../../src/nodes/observation";
+import { parseFiles } from "../../../src/nodes/probe/files";
+import { filesRequest } from "../../../src/nodes/probe/files-request";
 import { skip } from "../../skip";
 import { FileNode } from "./file-node";
 
@@ -45,6 +47,20 @@ describe("the probe's files section", function () {
 
   it("does not run without declared files", () => {
     expect(declaredFilesSections(node.declare(), "cp-0")).to.deep.equal([]);
+  });
+
+  it("reports in a search when a content last changed, and by when a file was removed", () => {
+    const path = node.write("etc/a b");
+    utimesSync(path, 1000, 1000);
+    utimesSync(node.path("etc"), 2000, 2000);
+    const controlPlane = node.declare({ [path]: configuration, [node.path("etc/gone.d/a b")]: configuration });
+    const timesWith = (found) => {
+      const request = filesRequest(controlPlane.nodes["cp-0"], found);
+      const { files } = parseFiles(node.run(filesScript(controlPlane, request)).stdout, request);
+      return files.map(({ state, modifiedAtSeconds }) => `${state} ${modifiedAtSeconds}`);
+    };
+    expect(timesWith([{ path, role: "text", services: [], pods: [] }])).to.deep.equal(["present 1000", "missing 2000"]);
+    expect(timesWith([])).to.deep.equal(["present undefined", "missing undefined"]);
   });
 
   for (const shell of ["sh", "bash"]) {

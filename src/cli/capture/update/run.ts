@@ -3,19 +3,17 @@
 
 import * as path from "node:path";
 import { updateDeclaration } from "../../../control-plane/capture/declaration";
-import { hasNewEncryption } from "../../../control-plane/capture/encryption";
 import { listAdoptedFiles } from "../../../control-plane/capture/files";
 import { findVerifiedNodes } from "../../../control-plane/capture/verified";
-import { withApiChecks } from "../../../control-plane/converge/api-checks";
+import { findWarnings } from "../../../control-plane/capture/warnings";
 import { observeAll } from "../../../control-plane/converge/round";
 import { listLeftOutFiles } from "../../../control-plane/discover/left-out-files";
 import { advice, allWorded, quorate } from "../../../core/advice";
 import { acceptedField, unusedIdNotes } from "../../../core/consent/ids";
-import { countText } from "../../../core/count";
 import { inputError } from "../../../core/errors";
 import { type Finding, fault, note } from "../../../core/finding";
 import { nextStepLine } from "../../../core/finding-text";
-import { mapStrings } from "../../../core/json";
+import { mapStrings, mapValues } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
 import { withoutPasswords } from "../../../core/password";
 import { type FoundStack, findStack } from "../../../engine/stack";
@@ -30,7 +28,8 @@ import {
 import { openNodeFiles } from "../../../project/update/node-files";
 import { runResult } from "../../../reports/run-result";
 import { renderAccepted } from "../../../reports/text/result-text";
-import { exitCodes, sentence } from "../../../reports/text/verdict";
+import { exitCodes } from "../../../reports/text/verdict";
+import { preflightSections } from "../../../runs/doctor/preflight";
 import { openNodes, withNodes } from "../../../runs/open/nodes";
 import { type DeclaredControlPlane, declaredControlPlanes } from "../../../stack/declared-control-planes";
 import {
@@ -44,7 +43,15 @@ import {
 } from "../../context";
 import type { AcceptOptions } from "../../options/accept";
 import { captureAdoption } from "./adoption";
-import { countFileChanges, keptFileFindings, keptFindings, renderDiff, renderFinding, renderLeftOut } from "./text";
+import {
+  countFileChanges,
+  keptFileFindings,
+  keptFindings,
+  renderDiff,
+  renderFinding,
+  renderLeftOut,
+  verdictOf,
+} from "./text";
 
 export interface UpdateOptions extends LocationOptions, AcceptOptions {
   /** If false, only the manifests are updated. */
@@ -90,11 +97,12 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
     ({ count, files, newIds }) => count > newIds.length + (files?.verified.length ?? 0),
   ))
     print(`Live changes to ${diff.resource} (- declared, + live):`, ...renderDiff(diff), "");
-  for (const [title, severity] of [
-    ["Not adopted:", "fault"],
-    ["Notes:", "note"],
+  const warnings = resources.flatMap((resource) => resource.warnings);
+  for (const [title, matching] of [
+    ["Not adopted:", findings.filter(({ severity }) => severity === "fault")],
+    ["Warnings for the next start:", warnings],
+    ["Notes:", findings.filter(({ severity }) => severity === "note")],
   ] as const) {
-    const matching = findings.filter((finding) => finding.severity === severity);
     if (matching.length > 0) print(title, ...matching.flatMap(renderFinding), "");
   }
   const leftOut = resources.flatMap((resource) => resource.leftOut);
@@ -127,7 +135,15 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
     const about = `${stack.name} of ${stack.project.name}`;
     context.stdout.write(
       renderResult(
-        runResult({ command: "capture", about, verdict, exitCode, findings, details, ...acceptedField(accepted) }),
+        runResult({
+          command: "capture",
+          about,
+          verdict,
+          exitCode,
+          findings: [...findings, ...warnings],
+          details,
+          ...acceptedField(accepted),
+        }),
       ),
     );
   }
@@ -145,10 +161,10 @@ async function compare(
   const log = async (_severity: string, note: string) => void context.stderr.write(`${note}\n`);
   const withFiles = options.files !== false;
   const stored = withFiles ? await openNodeFiles(locate(context, options), stack, resource) : undefined;
-  const observations = await withNodes(openNodes, controlPlane, { log }, async ({ nodes }) => {
-    const seen = await observeAll(controlPlane, nodes, stored && { withFileSearch: true });
-    return withFiles && hasNewEncryption(controlPlane, seen) ? withApiChecks(seen, nodes) : seen;
-  });
+  const wish = { withClues: true, ...preflightSections(), withFileSearch: stored !== undefined };
+  const observations = await withNodes(openNodes, controlPlane, { log }, ({ nodes }) =>
+    observeAll(controlPlane, nodes, wish),
+  );
   const adoption = captureAdoption(controlPlane, observations, history(), {
     ids: options.accept ?? [],
     stack: stack.name,
@@ -189,7 +205,10 @@ async function compare(
   const masked = secrets.mask({ drifts, steps: [], blockers: [], problems: [], notes: [] }).drifts;
   const adopted = masked
     .filter((drift) => drift.kind === "manifest-differs")
-    .map(({ node, pod, changes }) => ({ node, pod, changes }));
+    .map(({ node, pod, changes }) => {
+      const isRemoved = update.declaration.nodes[node]?.staticPods[pod] === undefined;
+      return { node, pod, changes, ...(isRemoved && { isRemoved }) };
+    });
   const notes: Finding[] = [...adoption.notes, ...keptFileFindings(keptFiles), ...(tree?.notes ?? [])];
   for (const [node, { unverified }] of Object.entries(controlPlane.nodes)) {
     if (verified.includes(node))
@@ -219,6 +238,10 @@ async function compare(
     notes.push(note("manifests-copied", stack.name, cause));
   }
   const reader = { location: typedLocation(context, options) };
+  const withoutFiles = {
+    ...update,
+    nodeFiles: { files: mapValues(controlPlane.nodes, (node) => node.files), kept: [] },
+  };
   const shown = {
     adopted,
     adoptedFiles,
@@ -233,6 +256,7 @@ async function compare(
       ),
     ],
     findings: allWorded([...keptFindings(update), ...notes], reader),
+    warnings: allWorded(findWarnings(controlPlane, withFiles ? update : withoutFiles, observations), reader),
   };
   return {
     ...(mapStrings(shown, (text) => mask(String(withoutPasswords(text)))) as typeof shown),
@@ -267,19 +291,4 @@ export function listEdits({ project, name }: FoundStack, update: FileUpdate, rel
       file: relative(file),
     }),
   );
-}
-
-function verdictOf(
-  { count, encrypted }: { count: number; encrypted: number },
-  isWritten: boolean,
-  hasRest: boolean,
-): string {
-  if (count + encrypted === 0) return hasRest ? "Nothing was written." : "The declaration is up to date.";
-  const verb = (number: number) => (isWritten ? (number === 1 ? "was" : "were") : "would be");
-  const parts = [
-    count > 0 && `${countText(count, "live change")} ${verb(count)} adopted`,
-    encrypted > 0 && `the credentials in ${countText(encrypted, "file")} ${verb(2)} encrypted`,
-    hasRest && "some differences remain",
-  ];
-  return sentence(parts.filter(Boolean).join("; "));
 }

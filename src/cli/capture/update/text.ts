@@ -5,10 +5,12 @@ import type { AdoptedFile } from "../../../control-plane/capture/files";
 import type { KeptFile } from "../../../control-plane/capture/node-files";
 import type { LeftOutNodeFile } from "../../../control-plane/discover/left-out-files";
 import { type Advice, advice, quorate } from "../../../core/advice";
+import { countText } from "../../../core/count";
 import { type Finding, fault, note } from "../../../core/finding";
 import { findingLines } from "../../../core/finding-text";
 import type { JsonValue } from "../../../core/json";
 import { printable } from "../../../core/printable";
+import { sentence } from "../../../reports/text/verdict";
 
 /** Formats the changes as a diff. Nodes with the same changes share one entry. */
 export function renderDiff({
@@ -16,11 +18,14 @@ export function renderDiff({
   adoptedFiles,
   etcdVersion,
 }: Pick<DeclarationUpdate, "etcdVersion"> & {
-  readonly adopted: readonly Omit<AdoptedPod, "manifest">[];
+  readonly adopted: readonly (Omit<AdoptedPod, "manifest"> & { readonly isRemoved?: boolean })[];
   readonly adoptedFiles: readonly AdoptedFile[];
 }): readonly string[] {
   const nodesByEntry = new Map<string, readonly string[]>();
-  const all = [...adopted.map((pod) => ({ ...pod, title: pod.pod })), ...adoptedFiles.map(fileEntry)];
+  const all = [
+    ...adopted.map((pod) => ({ ...pod, title: pod.isRemoved ? `${pod.pod} (removed)` : pod.pod })),
+    ...adoptedFiles.map(fileEntry),
+  ];
   for (const { node, title, changes } of all) {
     const lines = changes.flatMap(({ path, desired, observed }) => changeLines(path, desired, observed));
     const entry = [title, ...lines].map((line) => printable(line)).join("\n");
@@ -92,6 +97,21 @@ export function keptFileFindings(kept: readonly KeptFile[]): readonly Finding[] 
     const details = { variant: `${path ?? "files"} ${kind}`, evidence: reason, nextStep };
     return (kind === "edited" ? note : fault)("declaration-kept", node, cause, details);
   });
+}
+
+export function verdictOf(
+  { count, encrypted }: { count: number; encrypted: number },
+  isWritten: boolean,
+  hasRest: boolean,
+): string {
+  if (count + encrypted === 0) return hasRest ? "Nothing was written." : "The declaration is up to date.";
+  const verb = (number: number) => (isWritten ? (number === 1 ? "was" : "were") : "would be");
+  const parts = [
+    count > 0 && `${countText(count, "live change")} ${verb(count)} adopted`,
+    encrypted > 0 && `the credentials in ${countText(encrypted, "file")} ${verb(2)} encrypted`,
+    hasRest && "some differences remain",
+  ];
+  return sentence(parts.filter(Boolean).join("; "));
 }
 
 export function renderFinding(finding: Finding): readonly string[] {
