@@ -51,10 +51,11 @@ function bitsOf(mode = "0"): number {
  * Returns the live mode without the permissions that it has gained. The group may gain read access if the owner is new, or if
  * everyone had it.
  */
-// guard: adopt-loosened-mode
 function tightened(declared: string, live: string, hasNewOwner: boolean): string {
   const allowed = bitsOf(declared) | (hasNewOwner || bitsOf(declared) & 0o004 ? 0o040 : 0);
-  return (bitsOf(live) & allowed).toString(8).padStart(4, "0");
+  // guard: adopt-loosened-mode
+  if ((bitsOf(live) & ~allowed) !== 0) return (bitsOf(live) & allowed).toString(8).padStart(4, "0");
+  return live;
 }
 
 /** Returns why a reader might not get at the file at its next start. A running process shows nothing: it has already opened the file. */

@@ -182,6 +182,8 @@ function removalObjection(
   if (renamed !== undefined) return lost(`${renamed.fileName} defines the Pod`);
   if (containersOf(node, pod)?.some(({ state }) => state === "running") ?? true)
     return { kind: "unproven", reason: "its manifest is missing, but the pod may still be running" };
+  const api = valueIn(node.api);
+  if (api !== undefined && "skipped" in api) return lost(`the endpoint cannot be checked: ${api.skipped}`);
   // The pod may have been a load balancer, so the node must pass the same checks as for a hosts file.
   const findMemberProblem = () => memberObjection(declared, observations, history, node.node)?.reason;
   const nodes = { ...declared.nodes, ...(own && { [node.node]: { ...own, staticPods: others } }) };

@@ -52,7 +52,9 @@ export function hostsLeadingTo({ controlPlane, observations }: KeyFacts, name: s
 /** Returns why the node's clients are not known to reach the control plane endpoint. A node without an API server is not checked. */
 export function findEndpointProblem(node: ObservedNode): string | undefined {
   if (node.api?.kind === "unknown") return `the control plane endpoint could not be checked: ${node.api.reason}`;
-  const response = apiResultsOf(node)?.responses.find(({ check }) => check === "endpoint");
+  const responseTo = (name: string) => apiResultsOf(node)?.responses.find(({ check }) => check === name);
+  // The endpoint is not asked if the node's own API server does not respond.
+  const response = responseTo("endpoint") ?? responseTo("readyz");
   if (response === undefined || response.outcome === "answered") return undefined;
   return `a request to ${response.server} fails: ${response.message ?? response.outcome}`;
 }

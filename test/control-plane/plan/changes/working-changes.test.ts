@@ -243,7 +243,11 @@ describe("`capture --update` beside unrelated faults", () => {
 
     it("keeps a component, a new pod, and a pod whose loss breaks the endpoint [guard: adopt-lost-pod]", () => {
       site.inject(removed(node, "kube-controller-manager"));
-      const results = [capture(endpoint("not-connected")), capture({}, { lastApplied: { [node]: {} } })];
+      const results = [
+        capture(endpoint("not-connected")),
+        capture({ api: seen({ skipped: "no curl" }) }),
+        capture({}, { lastApplied: { [node]: {} } }),
+      ];
       for (const { staticPods } of results) expect(staticPods).to.include.keys("agent", "kube-controller-manager");
       const kept = results.flatMap(({ update }) => update.kept.filter(({ pod }) => pod === "agent"));
       expectWording(kept.map(({ reason }) => reason));
