@@ -46,8 +46,10 @@ export class AdoptedLifelikeLab {
   async expectAllWell(): Promise<void> {
     await this.witness.expectSatisfied();
     await this.lab.waitHealthy();
-    await this.cluster.expect(0, "preview", "--expect-no-changes");
-    await this.cluster.expect(0, "doctor");
+    // Up to four hosts share the cores of one machine.
+    const patient = ["--probe-timeout", "40"];
+    await this.cluster.expect(0, "preview", "--expect-no-changes", ...patient);
+    await this.cluster.expect(0, "doctor", ...patient);
   }
 
   /** Cuts the power of these nodes and boots them. Returns when each kubelet has started its last static pod. */
