@@ -35,6 +35,7 @@ export const core: readonly CoreEntry[] = [
   },
   { name: "a node's declared files", file: "real/lab/node-files.test.ts", only: /six of them would be fatal/ },
   { name: "etcd's data was moved", file: "real/lab/moved-data.test.ts", only: /starts on the moved data/ },
+  { name: "a production cluster with a workload", file: "real/lab/lifelike-small.test.ts" },
   { name: "an unusual etcd layout", file: "real/lab/layouts.test.ts", only: /^the hard layout/ },
   { name: "the example programs", file: "stacks/examples.test.ts" },
   { name: "the kubespray guards", file: "real/ansible/kubespray/guards.test.ts" },

@@ -1,10 +1,11 @@
-// Adopts a real kubeadm node in the shapes that public installers leave. See installers/shape.ts for what is real.
+// Adopts a real kubeadm node in the shapes that five public installers leave. See installers/shape.ts for what is real.
 
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
 import { clusterApi } from "./installers/cluster-api";
+import { kind } from "./installers/kind";
 import { kubeKey } from "./installers/kubekey";
 import { kubeOne } from "./installers/kubeone";
 import { reshape } from "./installers/reshape";
@@ -27,7 +28,7 @@ describe("a node as an installer leaves it", function () {
     await lab?.close();
   });
 
-  for (const installer of chooseCases("installers", [clusterApi, kubeOne, kubeKey, sealos], () => "one")) {
+  for (const installer of chooseCases("installers", [clusterApi, kubeOne, kubeKey, sealos, kind], () => "one")) {
     it(`is adopted with no drift, no problem and no credential in plain text: ${installer.name}`, async () => {
       if (project !== undefined) await lab.restore();
       project?.remove();
