@@ -8,10 +8,11 @@ import { livePods } from "../../nodes/files/mounts";
 import type { ObservedFile } from "../../nodes/files/observation";
 import { observedFile, readersOf, readersOlderThan } from "../../nodes/files/readers";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
+import { findIdleReader } from "../../nodes/plan/failing-readers";
 import { diffFiles, entryFor } from "../../nodes/plan/file-drift";
 import { podName } from "../../nodes/pod";
 import { runsPods } from "../plan/files/components";
-import { findIdleReader, hasUnappliedEdit, type KeptFile, type NodeUpdate, type Objection } from "./node-files";
+import { hasUnappliedEdit, type KeptFile, type NodeUpdate, type Objection } from "./node-files";
 
 /** Returns `updated` with the live owners and modes, and the differences that remain. */
 export function adoptAttributes(update: NodeUpdate, updated: DeclaredFiles) {

@@ -16,17 +16,11 @@ import {
   readersOf,
 } from "../../nodes/files/readers";
 import { valueIn } from "../../nodes/observation";
+import { findIdleReader } from "../../nodes/plan/failing-readers";
 import { podName } from "../../nodes/pod";
 import { findUpgrades } from "../plan/changes/file-changes";
 import { withVersions } from "../plan/changes/file-versions";
-import {
-  findIdleReader,
-  hasUnappliedEdit,
-  isCredential,
-  type KeptFile,
-  type NodeUpdate,
-  type Objection,
-} from "./node-files";
+import { hasUnappliedEdit, isCredential, type KeptFile, type NodeUpdate, type Objection } from "./node-files";
 
 type Pods = NodeDeclaration["staticPods"];
 

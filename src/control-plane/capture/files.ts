@@ -14,6 +14,7 @@ import type { ObservedFile } from "../../nodes/files/observation";
 import { observedFile, readersOf } from "../../nodes/files/readers";
 import { entryDigest } from "../../nodes/files/tree/checksums";
 import { type NodeObservation, type ObservedNode, observedNode } from "../../nodes/observation";
+import { findIdleReader } from "../../nodes/plan/failing-readers";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { declareCredentials } from "../discover/credentials";
 import { discoverFiles } from "../discover/files";
@@ -27,7 +28,6 @@ import { adoptDeletions } from "./deletions";
 import { asUnverified, objectToEncryption } from "./encryption";
 import {
   type FileOrigin,
-  findIdleReader,
   findStaleReader,
   hasUnappliedEdit,
   isCredential,

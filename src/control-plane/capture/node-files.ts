@@ -4,24 +4,18 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Advice } from "../../core/advice";
 import { knownFields } from "../../core/known-fields";
-import { manifestFileName, type NodeDeclaration } from "../../nodes/declaration";
+import type { NodeDeclaration } from "../../nodes/declaration";
 import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../../nodes/files/declaration";
 import type { FileDrift } from "../../nodes/files/drift";
 import { isMembershipChange } from "../../nodes/files/formats";
 import { hostAddresses } from "../../nodes/files/formats/hosts";
 import { updatedLabel } from "../../nodes/files/labels";
 import { isPattern, matchesPattern } from "../../nodes/files/patterns";
-import {
-  observedFile,
-  observedService,
-  readerStart,
-  readersOlderThan,
-  withoutUnitSuffix,
-} from "../../nodes/files/readers";
+import { observedFile, readersOlderThan } from "../../nodes/files/readers";
 import { entryDigest } from "../../nodes/files/tree/checksums";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
+import { findIdleReader } from "../../nodes/plan/failing-readers";
 import { diffFiles, entryFor, isAlteredProgram, withoutWriters } from "../../nodes/plan/file-drift";
-import { isPodStable } from "../../nodes/plan/pod-stability";
 import { entryPath, liveDigest } from "../plan/changes/applied-files";
 import { appliedFile, describeDamage, findUpgrades } from "../plan/changes/file-changes";
 import { apiServer, isWrittenByKubeadm, withVersions } from "../plan/changes/file-versions";
@@ -227,16 +221,4 @@ export function findStaleReader({ node, declared }: NodeUpdate, path: string, re
   // Without that explanation, an old modification time may have come with `mv` or `cp -p`.
   const changedAtSeconds = (hasNewAttributes ? live.modifiedAtSeconds : undefined) ?? live.changedAtSeconds;
   return readersOlderThan(node, readers, { ...live, changedAtSeconds })[0];
-}
-
-export function findIdleReader(node: ObservedNode, { services = [], pods = [] }: FileDeclaration): string | undefined {
-  // An undeclared service, such as etcd's unit, has only a start time.
-  const isRunning = (name: string) => {
-    const service = observedService(node, name);
-    return service === undefined ? readerStart(node, name) !== undefined : service.state === "running";
-  };
-  return (
-    services.map(withoutUnitSuffix).find((name) => !isRunning(name)) ??
-    pods.find((pod) => !isPodStable(node, pod, manifestFileName(pod)))
-  );
 }

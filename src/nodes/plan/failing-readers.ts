@@ -1,12 +1,13 @@
 // Checks whether the programs that read a file fail, so that the live file may be the cause.
 
-import { isKubelet } from "../declaration";
+import { isKubelet, manifestFileName } from "../declaration";
 import type { FileDeclaration } from "../files/declaration";
-import { readerStart, readersOf, withoutUnitSuffix } from "../files/readers";
+import { observedService, readerStart, readersOf, withoutUnitSuffix } from "../files/readers";
 import { intendedPods, type ObservedNode, valueIn } from "../observation";
 import { podName } from "../pod";
 import { isKubeletLooping } from "./crash-loop";
 import { podEvidence } from "./pod-health";
+import { isPodStable } from "./pod-stability";
 
 /** A kubelet has started its first static pod by this time. */
 const firstPodSeconds = 60;
@@ -39,4 +40,16 @@ function hasDroppedPods(node: ObservedNode): boolean {
   const nowSeconds = valueIn(node.host)?.timeSeconds ?? 0;
   const isSettled = nowSeconds - (readerStart(node, "kubelet") ?? nowSeconds) > firstPodSeconds;
   return isSettled && pods.length > 0 && pods.every((pod) => readerStart(node, pod) === undefined);
+}
+
+export function findIdleReader(node: ObservedNode, { services = [], pods = [] }: FileDeclaration): string | undefined {
+  // An undeclared service, such as etcd's unit, has only a start time.
+  const isRunning = (name: string) => {
+    const service = observedService(node, name);
+    return service === undefined ? readerStart(node, name) !== undefined : service.state === "running";
+  };
+  return (
+    services.map(withoutUnitSuffix).find((name) => !isRunning(name)) ??
+    pods.find((pod) => !isPodStable(node, pod, manifestFileName(pod)))
+  );
 }

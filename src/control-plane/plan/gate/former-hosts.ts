@@ -13,8 +13,8 @@ import { findMembership, type KnownMembership } from "../../../etcd/plan/assess/
 import { observedFile } from "../../../nodes/files/readers";
 import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
+import { findIdleReader } from "../../../nodes/plan/failing-readers";
 import { isPodStable } from "../../../nodes/plan/pod-stability";
-import { findIdleReader } from "../../capture/node-files";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { Step } from "../../step";
