@@ -2,7 +2,7 @@
 
 import * as path from "node:path";
 import { z } from "zod";
-import { allowRollbackSchema } from "../src/nodes/live-change";
+import { allowRollbackSchema, repairsOnlySchema } from "../src/nodes/live-change";
 import { isControlPlaneRole, roleSchema, servicesOfRole } from "../src/nodes/role";
 import { ControlPlane, type ControlPlaneNodeArgs, type NodeValues } from "../src/resources";
 import { loadBalancersOf, readNodeFiles, warnOfPlainCredentials } from "./files";
@@ -90,6 +90,7 @@ export const kubeadmConfig = z.strictObject({
     .describe("Seconds to wait for a new container before restarting the kubelet. Default: 90."),
   certificates: certificatesConfig.optional(),
   allowRollback: allowRollbackSchema,
+  repairsOnly: repairsOnlySchema,
   ...controlPlaneConfig,
 });
 

@@ -235,6 +235,8 @@ describe("source files", () => {
       .filter((declaration) => !isHoldRule(declaration))
       .filter(({ code }) => [filters, rebuilds, empties].some((pattern) => pattern.test(code)));
     expect(removing.map(({ file, name }) => `${file} ${name}`)).to.deep.equal([
+      // Lists the steps that are only shown.
+      "src/control-plane/plan/differences/order.ts withOutlook",
       "src/control-plane/plan/holds/apply.ts without",
       // Sorts the steps and keeps all of them.
       "src/control-plane/plan/propose/etcd.ts joinEtcd",

@@ -7,7 +7,7 @@ import type { Command } from "commander";
 import { inputError, isRecoveryError, type RecoveryError } from "../core/errors";
 import { errorText } from "../core/finding-text";
 import { withVerboseSetting } from "../core/verbose";
-import type { Screen } from "../reports/text/result-text";
+import type { Screen } from "../reports/text/layout";
 import { exitCodes } from "../reports/text/verdict";
 import type { EngineLocation } from "../stack/choose-engine";
 import { currentStack, markLocation, withFittingHint } from "./error-hint";

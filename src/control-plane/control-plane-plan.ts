@@ -8,6 +8,7 @@ import type { EtcdBlockerReason, EtcdDrift, EtcdPlan } from "../etcd/etcd-plan";
 import type { EtcdRunner } from "../etcd/runners";
 import type { EtcdStep } from "../etcd/steps";
 import type { NodeDrift } from "../nodes/drift";
+import { isFileDrift } from "../nodes/files/drift";
 import type { LiveChange } from "../nodes/live-change";
 import type { Obstacle } from "../nodes/obstacle";
 import type { controlPlaneReasons } from "./blocker-reasons";
@@ -42,6 +43,10 @@ export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {
   /** Live changes that `up` does not revert, although they are missing from the declaration. Absent if the declaration is up to date. */
   readonly outdated?: readonly LiveChange[];
   readonly outdatedFiles?: readonly Pick<LiveChange, "node" | "pod" | "setting">[];
+  /** The manifests and files that are on a node and differ from the declaration. */
+  readonly differences?: readonly PlannedDifference[];
+  /** The edits and reverts that follow the repairs. They are only shown, and are planned again once the repairs have ended. */
+  readonly laterSteps?: readonly Step[];
   /** True if the plan must be made again with the results of the API checks. */
   readonly needsApiChecks?: true;
   /** The etcd assessment and sub-plan. Undefined if etcd is not declared. */
@@ -52,6 +57,18 @@ export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {
     readonly chain: readonly EtcdStep[];
     readonly boot: BootGuard;
   };
+}
+
+export interface PlannedDifference {
+  readonly node: string;
+  readonly part: "manifest" | "content" | "attributes";
+  /** The name of a pod, or the path of a file. */
+  readonly subject: string;
+  readonly kind: "fault" | "edit" | "working-change";
+  /** True if the plan's steps leave it as it is. */
+  readonly isKept: boolean;
+  /** The time since the manifest or file was last changed. */
+  readonly ageSeconds: number | undefined;
 }
 
 /** The nodes on which etcd must be paused (kept from starting) before any step that could boot it, such as starting the kubelet. */
@@ -67,6 +84,19 @@ export const podBackOffKind = "pod-back-off";
 /** Checks whether the problem is about a pod that the kubelet will restart by itself. */
 export function isRetried({ kind }: Finding): boolean {
   return kind === podBackOffKind;
+}
+
+/** Returns the difference that the drift reports, if any. */
+export function differenceOf<Difference extends Pick<PlannedDifference, "node" | "part" | "subject">>(
+  drift: Drift,
+  differences: readonly Difference[] = [],
+): Difference | undefined {
+  return differences.find(({ node, part, subject }) => {
+    if (drift.node !== node) return false;
+    if (drift.kind === "manifest-differs") return part === "manifest" && drift.pod === subject;
+    if (!isFileDrift(drift) || drift.kind === "file-pending" || drift.path !== subject) return false;
+    return part === (drift.kind === "file-attributes" ? "attributes" : "content");
+  });
 }
 
 export function isWithoutQuorum({ etcd }: Plan): boolean {

@@ -144,3 +144,8 @@ export function isAboutPod(step: Step, node: string, pod: string): boolean {
 export function isNodeInTitle(step: Step): boolean {
   return guideStep(step).namedMember?.includes(step.node) === true;
 }
+
+/** Identifies a step across plans, ignoring its reason and remaining time. */
+export function stepKey(step: Step): string {
+  return `${step.kind} ${step.node} ${subjectOf(step)}`;
+}

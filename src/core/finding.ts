@@ -25,6 +25,13 @@ export const findingSchema = z.object({
     .optional()
     .describe("Data that distinguishes findings of one kind and component, such as a member state or an alarm."),
   cause: z.string(),
+  difference: z
+    .enum(["fault", "edit", "working-change"])
+    .optional()
+    .describe(
+      "For a manifest or file that differs from the declaration: whether something fails with it, the declaration was edited, or the node was changed and works.",
+    ),
+  ageSeconds: z.number().optional().describe("For a working change: the time since its file was last changed."),
   code: z
     .string()
     .optional()

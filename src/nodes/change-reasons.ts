@@ -45,6 +45,12 @@ export const changeReasons = {
       "An `ExecStartPre` command, a unit that runs at boot, cloud-init or a configuration management tool writes the file.",
     act: "Run `quorate capture --update` to keep the live file, and to record a writer that runs before the file's readers start. Otherwise change what that program writes, or add the file to `ignore` in index.yaml.",
   },
+  "revert-needs-consent": {
+    meaning:
+      "A manifest or file works, and differs from the declaration. Reverting it may weaken access control or auditing, end running pods, or have an effect that `up` cannot check. It is kept; other repairs continue.",
+    cause: "Someone changed the node and did not run `quorate capture --update`, or the project is an outdated copy.",
+    act: `${updateOrConsent} To repair only the faults, run \`quorate up --repairs-only\`.`,
+  },
   "rollback-needs-consent": {
     meaning:
       "The declaration has changed since the last `up`. Applying it would downgrade a component, or remove a flag that is unsafe to remove.",

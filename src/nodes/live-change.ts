@@ -50,6 +50,11 @@ export const allowRollbackSchema = z
     "Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none.",
   );
 
+export const repairsOnlySchema = z
+  .boolean()
+  .optional()
+  .describe("Repair the faults, and leave edits and working changes as they are on the nodes. Default: false.");
+
 export type Rollback = Readonly<z.infer<typeof rollbackSchema>>;
 
 /** Returns the `from` for a file that may hold a credential. It is printed and committed, so it names the time of the last change. */

@@ -51,7 +51,9 @@ const newestBackup = z
 
 const lastApplied = lastAppliedSchema
   .optional()
-  .describe("What up last applied, by node and pod: image versions, and digests of flags that are unsafe to revert.");
+  .describe(
+    "What up last applied, by node and by pod or file: image versions, and digests that tell an edit from a change on the node.",
+  );
 
 /** Keyed by the part of the type token after `quorate:index:`. */
 export const declaredResources = {

@@ -69,6 +69,7 @@ export class ResourceContexts {
       },
       ignoreChanges,
       probeTimeoutSeconds: run?.order.probeTimeoutSeconds,
+      repairsOnly: run?.order.repairsOnly,
       // A refresh must not act on a consent, for example by recording a new cluster. Its refusal is what brings the update about.
       accept: phase === "read" ? undefined : run?.order.accept,
       restore: requested?.restore,

@@ -36,6 +36,8 @@ export interface ResourceContext {
   readonly showParts?: ((parts: readonly DriftedPart[]) => Promise<void>) | undefined;
   /** The value of `--probe-timeout`, which overrides the probe timeout in the declaration. */
   readonly probeTimeoutSeconds?: number | undefined;
+  /** The value of `--repairs-only`. */
+  readonly repairsOnly?: boolean | undefined;
   /** The IDs from `--accept` and from the prompts. They apply in addition to the input `accept`. */
   readonly accept?: readonly string[] | undefined;
   /** Adds accepted risks to the result and the history, for a resource that writes no run record of its own. */

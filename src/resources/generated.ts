@@ -14,6 +14,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "containerStartTimeoutSeconds",
   "probeTimeoutSeconds",
   "repairSeveral",
+  "repairsOnly",
   "accept",
   "allowRollback",
   "ignoreChanges",
@@ -51,6 +52,8 @@ export interface ControlPlaneArgs {
   readonly probeTimeoutSeconds?: pulumi.Input<number>;
   /** Allow etcd steps while more than one node is down, as long as etcd has quorum. Default: false. */
   readonly repairSeveral?: pulumi.Input<boolean>;
+  /** Repair the faults, and leave edits and working changes as they are on the nodes. Default: false. */
+  readonly repairsOnly?: pulumi.Input<boolean>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
@@ -83,6 +86,8 @@ export interface ControlPlaneOutputs {
   readonly probeTimeoutSeconds: pulumi.Output<number | undefined>;
   /** Allow etcd steps while more than one node is down, as long as etcd has quorum. Default: false. */
   readonly repairSeveral: pulumi.Output<boolean>;
+  /** Repair the faults, and leave edits and working changes as they are on the nodes. Default: false. */
+  readonly repairsOnly: pulumi.Output<boolean | undefined>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
@@ -101,7 +106,7 @@ export interface ControlPlaneOutputs {
   readonly etcd: pulumi.Output<pulumi.Unwrap<EtcdArgs> | undefined>;
   /** The current state of each node, by name. */
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
-  /** What up last applied, by node and pod: image versions, and digests of flags that are unsafe to revert. */
+  /** What up last applied, by node and by pod or file: image versions, and digests that tell an edit from a change on the node. */
   readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
   /** The key IDs of the CAs as of the last up, by path. */
   readonly lastAuthorities: pulumi.Output<Readonly<Record<string, readonly string[]>> | undefined>;
@@ -191,7 +196,7 @@ export interface StaticPodOutputs {
   readonly containerStartTimeoutSeconds: pulumi.Output<number>;
   /** The current state of each node, by name. */
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
-  /** What up last applied, by node and pod: image versions, and digests of flags that are unsafe to revert. */
+  /** What up last applied, by node and by pod or file: image versions, and digests that tell an edit from a change on the node. */
   readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
 }
 

@@ -73,7 +73,8 @@ describe("credentials in declared files", function () {
     fs.rmSync(at("stacks/Pulumi.prod.yaml"));
     await openWorldFile(world).change((before) => ({ world: withKubeadmFiles(before), result: undefined }));
     await project.initStack("prod");
-    await succeed("up", "--yes", "--diff");
+    const [risk] = /revert-file-\w+/.exec((await run("preview")).output);
+    await succeed("up", "--yes", "--diff", "--accept", risk);
     expect([live(runtimeConfiguration), live("/etc/site.yaml")].join()).to.match(/canary-unmarked.*canary-value/s);
 
     await site.inject(
@@ -97,7 +98,8 @@ describe("credentials in declared files", function () {
     expect((await run("runbook")).output).to.contain("These commands contain secrets");
     await run("doctor", "--json", "--bundle", "bundle.tgz");
     expectClean(execFileSync("tar", ["-xzOf", at("bundle.tgz")], { encoding: "utf8", maxBuffer: 1e8 }), "bundle");
-    await succeed("up", "--yes", "--json", "--verbose", "--report", "report.html");
+    const [stray] = /revert-file-\w+/.exec(drifted.output);
+    await succeed("up", "--yes", "--json", "--verbose", "--report", "report.html", "--accept", stray);
     expectClean(fs.readFileSync(at("report.html"), "utf8"), "report");
     expect(live(kubeletFlags)).not.to.contain("PROXY");
 

@@ -79,7 +79,8 @@ describe("credentials in manifests", function () {
       set("cp-1", ["env"], [{ name: "VAULT_AUTH", value: "canary-added" }, ...env]),
       set("cp-2", ["env", 2, "value"], "canary-edited"),
     );
-    await run(7, "preview", "--diff", "--expect-no-changes");
+    // Until cp-0 is repaired, no node works with the declared variables.
+    await run(3, "preview", "--diff");
     expect(await run(0, "runbook")).to.contain("These commands contain secrets");
     await run(2, "doctor", "--json", "--bundle", "bundle.tgz");
     expect(execFileSync("tar", ["-xzOf", at("bundle.tgz")], { encoding: "utf8", maxBuffer: 1e8 })).not.to.contain(

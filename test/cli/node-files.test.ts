@@ -227,7 +227,8 @@ describe("a stack with files, on simulated nodes", function () {
   it("warns of a password in plain text, and the printed command encrypts the file and keeps the edit", async () => {
     fs.appendFileSync(place(`files/common${runtime}`), 'password = "hunter22"\n');
     const text = read(`files/common${runtime}`);
-    const warned = expectExit(await site.project.preview(), 0);
+    // Before the first `up`, an edit needs consent.
+    const warned = expectExit(await site.project.preview(), 3);
     const [, command = ""] = /plain text in \S+config.toml; run `quorate (.*)`/.exec(warned) ?? [];
     expect(await site.project.succeed(...command.split(" "), "--yes")).to.contain("in 1 file were encrypted");
     expect(fs.existsSync(place(`files/common${runtime}`))).to.equal(false);

@@ -356,9 +356,21 @@ describe("the ControlPlane resource", () => {
       return copy as JsonObject;
     };
 
+    /** Without an earlier `up`, the running Pod counts as a working change. */
+    async function acceptedSecret(): Promise<JsonObject> {
+      await provider.create("ControlPlane", withEnv(secret), true);
+      return {
+        ...withEnv(secret),
+        accept: JSON.stringify(provider.logged)
+          .match(/revert-change-\w+/)
+          .slice(0, 1),
+      };
+    }
+
     it("shows it neither in the plan nor in plain outputs, in preview and update alike", async () => {
-      const preview = await provider.create("ControlPlane", withEnv(secret), true);
-      const created = await provider.create("ControlPlane", withEnv(secret), false);
+      const declared = await acceptedSecret();
+      const preview = await provider.create("ControlPlane", declared, true);
+      const created = await provider.create("ControlPlane", declared, false);
       const logged = JSON.stringify(provider.logged);
       expect(logged).to.contain("env");
       expect(logged).not.to.contain("hunter2");
@@ -373,7 +385,7 @@ describe("the ControlPlane resource", () => {
         const folder = new RunDirectory({ showSecrets });
         const recording = await openProvider(openNodes, Object.values(folder.environment)[0]);
         try {
-          await recording.create("ControlPlane", withEnv(secret), true);
+          await recording.create("ControlPlane", await acceptedSecret(), true);
           const [runbook] = folder.read().flatMap((record) => record.filter(({ kind }) => kind === "runbook"));
           expectWording(runbook?.kind === "runbook" ? (runbook.text.match(/^#+ .*kube-scheduler.*$/gm) ?? []) : []);
           expect(JSON.stringify(runbook).includes("hunter2")).to.equal(showSecrets);
@@ -417,7 +429,7 @@ describe("the ControlPlane resource", () => {
     });
 
     it("does not show it when it remains on a node but is no longer declared", async () => {
-      const created = await provider.create("ControlPlane", withEnv(secret), false);
+      const created = await provider.create("ControlPlane", await acceptedSecret(), false);
       const shown = await provider.previewUpdate("ControlPlane", created.properties, inputs as JsonObject);
       expect(shown).to.contain("env").and.not.to.contain("hunter2");
     });
@@ -451,7 +463,7 @@ describe("the ControlPlane resource", () => {
     });
 
     it("keeps the value secret in the result of a read", async () => {
-      const created = await provider.create("ControlPlane", withEnv(secret), false);
+      const created = await provider.create("ControlPlane", await acceptedSecret(), false);
       const read = await provider.read("ControlPlane", withEnv(secret), created.properties);
       expect(JSON.stringify(read.inputs).replaceAll(JSON.stringify(secret), "")).not.to.contain("hunter2");
     });

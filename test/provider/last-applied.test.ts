@@ -60,7 +60,8 @@ for (const [type, declared] of [
     it("may be absent: an older state is read, and a newer live version is still refused", async () => {
       const { lastApplied: _absent, ...old } = recorded;
       await ownerUpgrades();
-      expect((await provider.read(type, inputs, old)).properties).not.to.have.property("lastApplied");
+      const { lastApplied } = (await provider.read(type, inputs, old)).properties;
+      for (const entry of Object.values(lastApplied["cp-0"])) expect(entry).to.have.keys("declared", "live");
       expect(await provider.previewUpdate(type, old, inputs)).to.contain("version-newer-than-declared");
     });
 
@@ -76,7 +77,7 @@ for (const [type, declared] of [
   });
 
 describe("a StaticPod of another program", () => {
-  it("keeps a newer version of its image, but replaces the image of a different program", async () => {
+  it("compares the versions of its image, but not with the image of a different program", async () => {
     const pod = withText(pods["kube-scheduler"] ?? {}, /^kube-scheduler$/, "kube-vip");
     const previewWith = async (image: string): Promise<string> => {
       const first = kubeadmWorld(1);
@@ -96,7 +97,7 @@ describe("a StaticPod of another program", () => {
     };
     expect(await previewWith("mirror.example/kube-vip:v0.9.1")).to.contain("version-newer-than-declared");
     expect(await previewWith("mirror.example/haproxy:2.8"))
-      .to.contain("kube-vip.yaml")
-      .and.not.to.contain("blocked");
+      .to.contain("revert-needs-consent")
+      .and.not.to.contain("version-newer-than-declared");
   });
 });

@@ -39,13 +39,13 @@ describe("the digest of a file that may hold a credential", function () {
   it("is in a runbook only with --show-secrets, if only the live file has the password", () => {
     const cluster = new FileCluster(1);
     cluster.suffer([{ kind: "file-edited", node: "cp-0", path: runtime, from: "oom_score = 0", to: 'password = "x"' }]);
-    const digest = sha256Of(cluster.texts(runtime)[0]);
+    const digest = sha256Of(cluster.accepting().texts(runtime)[0]);
     expect(runbookOf(cluster)).to.contain("--show-secrets").and.not.to.contain(digest);
     expect(runbookOf(cluster, shownSecrets)).to.contain(digest);
   });
 
   it("is not in the runbook step of another file, whose record covers it", () => {
-    const cluster = new FileCluster(1).edit(config, "110", "20");
+    const cluster = new FileCluster(1).applied().edit(config, "110", "20");
     const digest = () => configurationDigest(cluster.controlPlane.nodes["cp-0"]);
     expect(runbookOf(cluster)).to.contain(digest());
     cluster.declare(runtime, ({ content }) => ({ content: `${content}# password = "hunter22"\n` }));

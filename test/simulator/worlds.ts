@@ -1,7 +1,8 @@
 // Worlds and declarations for tests: the kubeadm control plane of the demo stack, with any number of nodes.
 
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../src/control-plane/declaration";
-import { createWorld, kubeadmNodes, kubeadmTopology, type World } from "../../src/simulator";
+import { recordApplied } from "../../src/control-plane/plan/changes/last-applied";
+import { createWorld, kubeadmNodes, kubeadmTopology, observeNode, type World } from "../../src/simulator";
 import { declarationOf } from "../../src/simulator/drill/kubeadm-drill";
 
 /** Returns a fault that misspells the scheduler's executable, as in the broken-static-pods drill. */
@@ -34,4 +35,10 @@ export function kubeadmDeclaration(count = 3): ControlPlaneDeclaration {
 export function etcdDeclaration(etcd: object = {}, count = 3): ControlPlaneDeclaration {
   const declared = declarationOf(kubeadmNodes(count), { declaresEtcd: true });
   return controlPlaneSchema.parse({ ...declared, etcd: { ...declared.etcd, ...etcd } });
+}
+
+/** Returns what an `up` records about the manifests and files of this world. */
+export function appliedIn(world: World, controlPlane: ControlPlaneDeclaration) {
+  const observations = Object.keys(controlPlane.nodes).map((node) => observeNode(world, node, controlPlane));
+  return recordApplied(undefined, controlPlane, observations);
 }

@@ -83,6 +83,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       secretValues: { address: "10.0.0.2" },
       secretFiles: { "nodes/a/etc/default/kubelet": "TOKEN=hunter22" },
       allowRollback: [{ pod: "kube-scheduler", from: "v1.34.3" }],
+      repairsOnly: true,
       accept: ["last-copy-0a1b2c3d4e"],
       etcd,
       probeTimeoutSeconds: 30,

@@ -67,6 +67,7 @@ function addDeployCommand(program: Command, context: CommandContext, action: Dep
         collect,
         [],
       )
+      .option("--repairs-only", "repair the faults, and leave edits and working changes as they are on the nodes")
       .addOption(acceptOption());
   command.option("-t, --target <resource>", "operate only on this resource, by name or URN (repeatable)", collect, []);
   if (action !== "destroy") command.addOption(probeTimeoutOption());

@@ -39,6 +39,7 @@ export interface DeployOptions extends LocationOptions, ProbeTimeoutOptions, Acc
   readonly continueOnError: boolean;
   readonly report?: string;
   readonly node?: readonly string[];
+  readonly repairsOnly?: boolean;
   readonly target?: readonly string[];
   /** Set by `quorate restore`. */
   readonly restore?: RunRequest["restore"];
@@ -190,6 +191,7 @@ export async function preview(
   const order = {
     nodes: options.node ?? [],
     probeTimeoutSeconds: options.probeTimeout,
+    repairsOnly: options.repairsOnly,
     isPreviewOnly: !keepsPlugin,
     location: typedLocation(context, options),
     restore: options.restore,
@@ -211,16 +213,21 @@ export async function preview(
   return (await planWithConsent(context, options, showPlan, risksOf)).planned;
 }
 
-/** Returns the limits of a run: the selected nodes, the probe timeout, and the steps that the preview (`before`) showed. */
+/** Returns the limits of a run: its options, and the steps that the preview (`before`) showed. */
 function orderOf(
-  { node = [], yes, probeTimeout }: Pick<DeployOptions, "node" | "yes" | "probeTimeout">,
+  { node = [], yes, probeTimeout, repairsOnly }: Pick<DeployOptions, "node" | "yes" | "probeTimeout" | "repairsOnly">,
   before?: RunResult,
 ): Partial<RunRequest> {
   const shown = before && {
     shown: before.plan.map(stepKey),
     shownNodes: before.plan.filter(({ changesNode }) => changesNode === true).map(({ where }) => where),
   };
-  return { nodes: node, isAgreed: yes !== true, ...knownFields({ probeTimeoutSeconds: probeTimeout }), ...shown };
+  return {
+    nodes: node,
+    isAgreed: yes !== true,
+    ...knownFields({ probeTimeoutSeconds: probeTimeout, repairsOnly }),
+    ...shown,
+  };
 }
 
 /** Runs a deployment that may make changes, and records it in the stack's history even if it fails. */

@@ -34,6 +34,7 @@ import { isPodStable } from "../../nodes/plan/pod-stability";
 import { controlPlaneComponents, podName } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { adoptLiveChanges } from "../plan/changes/adopt";
+import { isPodEdited } from "../plan/changes/applied-pods";
 import { findLiveChanges } from "../plan/changes/outdated";
 import type { History } from "../plan/history";
 import { guardEtcd, noHistory } from "../plan/propose/etcd";
@@ -57,7 +58,7 @@ export interface KeptDeclaration {
   /** Absent if this applies to all pods of the node. */
   readonly pod?: string;
   /** `unobserved` and `unproven` may be transient. */
-  readonly kind: "unobserved" | "faulty" | "unproven";
+  readonly kind: "unobserved" | "faulty" | "unproven" | "edited";
   readonly reason: string;
 }
 
@@ -105,6 +106,7 @@ export function updateDeclaration(
       const changes = podChanges(live, wanted);
       if (changes.length === 0) continue;
       const objection =
+        editObjection(observed, pod, live, wanted, history) ??
         podObjection(observed, pod, file, live, declared.containerStartTimeoutSeconds) ??
         (pod === etcdPod ? memberObjection(declared, observations, history, node, live) : undefined);
       if (objection === undefined) adopted.push({ node, pod, manifest: alignPod(live, wanted), changes });
@@ -196,6 +198,20 @@ function whyUnobserved(observations: readonly NodeObservation[], name: string): 
   if (observation === undefined) return "the node was not observed";
   if (observation.kind === "unreachable") return `the node is unreachable: ${observation.message}`;
   return `its manifests could not be read: ${observation.manifests.kind === "unknown" ? observation.manifests.reason : ""}`;
+}
+
+/** Keeps an edit in the project. One that `up` has taken back may be given up. */
+// guard: adopt-over-edit
+function editObjection(
+  node: ObservedNode,
+  pod: string,
+  live: JsonObject,
+  wanted: JsonObject,
+  { lastApplied }: History,
+): Reason | undefined {
+  const wasTakenBack = valueIn(node.files)?.records?.some(({ manifests }) => manifests?.[pod] !== undefined);
+  if (wasTakenBack || !isPodEdited(lastApplied?.[node.node]?.[pod], live, wanted)) return undefined;
+  return { kind: "edited", reason: "its manifest in the project has an edit that `up` has not applied yet" };
 }
 
 /** Returns why a live manifest is not proven to work, or undefined if it is. */

@@ -6,6 +6,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { NodeAccess } from "../node-access";
+import type { Progress } from "../plan/differences/order";
 import type { ChangeStep, WaitStep } from "../step";
 import type { TransientWait } from "./transient-waits";
 
@@ -13,6 +14,7 @@ import type { TransientWait } from "./transient-waits";
 export type MakePlan = (
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
+  progress?: Progress,
 ) => Plan | Promise<Plan>;
 
 export type ConvergeEvent =

@@ -4,8 +4,7 @@
 import type { Clock } from "../../core/clock";
 import type { NodeObservation } from "../../nodes/observation";
 import type { NodeAccess, WatchRequest } from "../node-access";
-import { sectionsNeededBy, type WaitStep } from "../step";
-import { stepKey } from "./run-holds";
+import { sectionsNeededBy, stepKey, type WaitStep } from "../step";
 
 /** The first pause for a condition that cannot be watched. Each further pause is twice as long, up to the poll interval. */
 const firstRetryMs = 50;

@@ -12,17 +12,17 @@ import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { type NodeAccess, type ObserveOptions, skippingHash } from "../node-access";
 import { withoutRetired } from "../plan/propose/retirement";
-import { type ChangeStep, isWait, type Step } from "../step";
+import { type ChangeStep, isWait, type Step, stepKey } from "../step";
 import { planWithApiChecks, withApiChecks } from "./api-checks";
 import { Diagnostics } from "./diagnostics";
 import { FailFastChecks } from "./fail-fast";
 import { Freshness, lacksHashes, needsHashes } from "./freshness";
 import { type EndedStep, withGiveUpRefusal } from "./given-up";
+import { suspectLastChange } from "./last-change";
 import { skippingAbsentRetired } from "./observe-retired";
 import type { ConvergeOptions } from "./options";
 import { Pauses } from "./pauses";
 import { Run } from "./run";
-import { stepKey } from "./run-holds";
 import { RunLocks } from "./run-locks";
 import { Settling } from "./settling";
 import type { TransientWait } from "./transient-waits";
@@ -118,6 +118,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
     ? undefined
     : (seen: readonly NodeObservation[]) => withApiChecks(seen, nodes, (node) => run.retries.timeoutFor(node));
   let lastOfEtcd: EndedStep | undefined;
+  let first: Plan | undefined;
   const refused = new Set<string>();
   const change = async (step: ChangeStep, from: Plan, seen: readonly NodeObservation[]) => {
     const clearance = await locks.clear(step.node, seen);
@@ -126,6 +127,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
       onEvent(clearance);
       return pauses.transient(seen);
     }
+    run.phases.noteStep(from);
     obstacles.noteChange(step.node);
     diagnostics.forget(step.node);
     onEvent({ kind: "step-started", step });
@@ -146,7 +148,12 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
         freshness.observe((sections) => observeAll(withRetiredNodes(controlPlane), { observe }, { sections })),
       ),
     plan: async (seen: readonly NodeObservation[]) => {
-      const made = await planWithApiChecks(seen, (checked) => planner(controlPlane, checked), checkApi);
+      const made = await planWithApiChecks(
+        seen,
+        (checked) => planner(controlPlane, checked, run.phases.progress),
+        checkApi,
+      );
+      if (run.applied.length === 0) first = made;
       freshness.notePlan(made, seen);
       obstacles.notePlan(made, seen);
       onEvent({ kind: "planned", plan: made, observations: withoutRetired(controlPlane, seen) });
@@ -156,6 +163,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
       if (!run.isCancelled() && settling.isTooEarly(made)) return { kind: "settle" };
       const next = locks.isRefused(made) ? undefined : run.choose(made, seen);
       if (next?.kind === "waiting-for-node") return next;
+      if (next === undefined && !run.isCancelled() && run.phases.endRepairs(made)) return { kind: "observe-again" };
       return !run.isCancelled() && freshness.requestMissing(next, seen) ? { kind: "observe-again" } : next;
     },
     act: async (action: Action, made, seen) => {
@@ -178,5 +186,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
   const ended = hasGivenUp ? withGiveUpRefusal(plan, controlPlane, { applied: run.applied, lastOfEtcd }) : plan;
   const { applied, failures: failureFindings } = run;
   const failures = failureFindings.map(({ cause }) => cause);
-  return { observations, plan: ended, applied, failures, failureFindings, isCancelled: run.isCancelled() };
+  const suspects = run.isCancelled() ? [] : suspectLastChange(first ?? plan, plan, applied);
+  const noted = suspects.length === 0 ? ended : { ...ended, notes: [...suspects, ...ended.notes] };
+  return { observations, plan: noted, applied, failures, failureFindings, isCancelled: run.isCancelled() };
 }

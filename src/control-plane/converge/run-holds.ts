@@ -1,6 +1,7 @@
 // Rules that hold a planned step, which means that the repair loop does not run it for now. Only these rules make the loop skip a step.
 // They depend on what the run has done so far. The rules that need only an observation are in plan/holds/apply.ts.
 
+import { isEqualJson, type JsonValue } from "../../core/json";
 import { isEtcdStep } from "../../etcd/steps";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
@@ -16,7 +17,7 @@ import {
   isWait,
   podOfStep,
   type Step,
-  subjectOf,
+  stepKey,
 } from "../step";
 import type { Joiners } from "./joiners";
 import type { RolloutTracker } from "./rollout-tracker";
@@ -75,11 +76,6 @@ export function findRunHold(step: Step, facts: RunFacts): RunHold | undefined {
     if (hold !== undefined) return hold;
   }
   return undefined;
-}
-
-/** Identifies a step across plans, ignoring its reason and remaining time. */
-export function stepKey(step: Step): string {
-  return `${step.kind} ${step.node} ${subjectOf(step)}`;
 }
 
 // guard: hold-after-failure
@@ -171,7 +167,7 @@ function holdRepeatedStep(step: Step, { applied }: RunFacts): RunHold | undefine
   const isSame = (earlier: Step) =>
     stepKey(earlier) === stepKey(step) &&
     isTakeBack(earlier) === isTakeBack(step) &&
-    isInterim(earlier) === isInterim(step);
+    isEqualJson(contentOf(earlier), contentOf(step));
   const count = applied.slice(since).filter(isSame).length;
   // A reader that still fails keeps its load in the plan. Its wait reports the failure.
   if (count > 0 && isFileLoad(step)) return skipped;
@@ -181,8 +177,10 @@ function holdRepeatedStep(step: Step, { applied }: RunFacts): RunHold | undefine
   return { kind: "step-repeated", node: step.node, message };
 }
 
-function isInterim(step: Step): boolean {
-  return step.kind === "writeFile" && step.isInterim === true;
+/** A repair may write a part of the declared manifest or file, and a revert the rest. */
+function contentOf(step: Step): JsonValue {
+  if (step.kind === "writeManifest") return step.manifest;
+  return step.kind === "writeFile" && step.source.kind === "text" ? step.source.text : null;
 }
 
 /** Checks whether `step` may be needed again to load what `earlier` changed on its node. */

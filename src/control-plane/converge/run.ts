@@ -14,6 +14,7 @@ import {
   isWait,
   isWaitForServer,
   type Step,
+  stepKey,
   subjectOf,
   type WaitStep,
 } from "../step";
@@ -23,9 +24,10 @@ import { FileWait } from "./file-wait";
 import { databaseBytesIn } from "./freshness";
 import { Joiners } from "./joiners";
 import type { ConvergeOptions } from "./options";
+import { Phases } from "./phases";
 import { ProbeRetries } from "./probe-retries";
 import { RolloutTracker } from "./rollout-tracker";
-import { findRunHold, stepKey } from "./run-holds";
+import { findRunHold } from "./run-holds";
 import { type TransientWait, TransientWaits, waitOn } from "./transient-waits";
 import { isBackingOffAfterEtcdRepair, LockWaits, lockWaitSeconds, Waits } from "./waits";
 
@@ -65,6 +67,7 @@ export class Run {
   private readonly api: ApiWait;
   private readonly files: FileWait;
   readonly retries: ProbeRetries;
+  readonly phases = new Phases();
   /** Poll interval during a wait, in milliseconds. */
   readonly pollMs: number;
   /** Step key -> when its precondition first failed. */
@@ -97,6 +100,7 @@ export class Run {
   choose(plan: Plan, observations: readonly NodeObservation[]): Step | TransientWait | undefined {
     this.waits.end(this.options.clock.nowMs());
     this.passing.end(observations);
+    for (const node of this.phases.notePlan(plan)) this.resume(node);
     this.retries.noteDatabase(databaseBytesIn(observations));
     const retry = this.isCancelled() ? undefined : this.retries.escalate(plan);
     if (retry !== undefined) return { kind: "waiting-for-node", ...retry, isRetry: true };
@@ -221,8 +225,7 @@ export class Run {
       case "done":
         this.applied.push(step);
         // The old file must be loaded too. The plan reports why it was needed.
-        if (isTakeBack(step) && this.givenUp.delete(step.node))
-          this.failed = this.failed.filter(({ where }) => where !== step.node);
+        if (isTakeBack(step)) this.resume(step.node);
         this.passing.reset();
         this.api.reset();
         if (step.kind === "etcdStartMember") this.retries.noteMemberStart(step.node);
@@ -276,6 +279,10 @@ export class Run {
     // Do not wait for a service that failed to start.
     if (isServer) this.skipped.add(`waitForService ${step.node} ${subjectOf(step)}`);
     this.failed.push(failure);
+  }
+
+  private resume(node: string): void {
+    if (this.givenUp.delete(node)) this.failed = this.failed.filter(({ where }) => where !== node);
   }
 
   private giveUp(failure: Finding, step?: Step): void {

@@ -3,8 +3,7 @@
 
 import type { Clock } from "../../core/clock";
 import type { Blocker, Plan } from "../control-plane-plan";
-import { type ChangeStep, isForecast } from "../step";
-import { stepKey } from "./run-holds";
+import { type ChangeStep, isForecast, stepKey } from "../step";
 
 /** systemd reports a service as running before it has read its configuration. One with a bad configuration exits within this time. */
 const serviceStartMs = 500;

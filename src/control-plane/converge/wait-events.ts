@@ -1,7 +1,7 @@
 // Limits the events of a wait to one each second. Rounds can follow each other much faster, and listeners log and record these events.
 
+import { stepKey } from "../step";
 import type { ConvergeEvent } from "./options";
-import { stepKey } from "./run-holds";
 
 type Listener = (event: ConvergeEvent) => void;
 

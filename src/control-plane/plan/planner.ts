@@ -11,9 +11,11 @@ import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { isTakeBack } from "../step";
 import { withWaitsInScope } from "./causes/known-causes";
-import { guardChanges } from "./changes/guard";
+import { compare, guardChanges } from "./changes/guard";
 import { ClusterMemory } from "./cluster-memory";
 import { consentsOf } from "./consents";
+import type { ClassifyFacts } from "./differences";
+import { atStart, hasOnlyLaterSteps, type Progress } from "./differences/order";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyApprovalRules, applyScopeRules, gateThen, type Pass } from "./holds/apply";
 import type { DeclaredPart, PassFacts } from "./holds/facts";
@@ -70,12 +72,19 @@ export interface PlannerOptions
 
 const emptyPlan: Plan = { drifts: [], steps: [], blockers: [], problems: [], notes: [] };
 
+const narrowLaterSteps: Pass = ({ laterSteps, ...plan }, facts) =>
+  laterSteps === undefined
+    ? plan
+    : { ...plan, laterSteps: applyScopeRules({ ...plan, steps: laterSteps }, facts).steps };
+
 /** Makes the plans of one run. */
 export class Planner {
   readonly memory: ClusterMemory;
   private lastEtcdInput: EtcdPlanInput | undefined;
   private hasTakenBack = false;
   private lasting: Consents["lasting"] = [];
+  private progress = atStart;
+  private readonly heldPods: ClassifyFacts["heldPods"] = new Map();
   private readonly agreed: AgreedPlan;
   private readonly restore = new RestoreStage((controlPlane, observations) =>
     this.make({ ...this.inputFor(observations), controlPlane }),
@@ -94,7 +103,8 @@ export class Planner {
   }
 
   /** Plans from the observations of the declared nodes and of the retired nodes that have `access`. */
-  plan(observed: readonly NodeObservation[]): Plan {
+  plan(observed: readonly NodeObservation[], progress: Progress = atStart): Plan {
+    this.progress = progress;
     this.memory.observe(observed, () => this.inputFor(observed));
     const facts = this.factsFor(observed);
     const passes: readonly Pass[] = [
@@ -106,6 +116,7 @@ export class Planner {
       // Keep what this resource and this run cover.
       narrowReports,
       applyScopeRules,
+      narrowLaterSteps,
       // Hold the steps that have no reason, or a risk without consent. The rest cannot undo that.
       gateThen(
         applyApprovalRules,
@@ -118,7 +129,7 @@ export class Planner {
     ];
     const plan = passes.reduce((draft, pass) => pass(draft, facts), emptyPlan);
     this.hasTakenBack ||= plan.steps.some(isTakeBack);
-    return plan;
+    return hasOnlyLaterSteps(plan) ? this.plan(observed, { ...progress, hasEndedRepairs: true }) : plan;
   }
 
   private factsFor(observed: readonly NodeObservation[]): PassFacts {
@@ -173,18 +184,22 @@ export class Planner {
       this.make(this.inputFor(observations), (input) => {
         this.lastEtcdInput = input;
       });
-    // With a consent by ID, a plan also depends on the run's earlier plans.
-    return cache === undefined || this.options.controlPlane.accept?.length
-      ? make()
-      : cache(this.memory.recorded, observations, make);
+    // With a consent by ID or a difference that is no fault, a plan also depends on the run's earlier plans.
+    const hasPast = this.options.controlPlane.accept?.length || this.heldPods.size > 0;
+    if (cache === undefined || hasPast || this.progress.hasBegunChanges || this.progress.hasEndedRepairs) return make();
+    const cached = cache(this.memory.recorded, observations, make);
+    return cached.differences?.some(({ isKept }) => isKept) ? make() : cached;
   }
 
   private make({ controlPlane, observations, history }: PlannerInput, onEtcd?: (input: EtcdPlanInput) => void): Plan {
-    const { parts, isUndo, onlyNodes = [] } = this.options;
+    const { parts, isUndo, request, onlyNodes = [] } = this.options;
     const consents = this.newConsents();
     const scope = { consents, onlyNodes, isUndo };
     if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
-    const plan = guardChanges(controlPlane, observations, history.lastApplied, consents, (allowed, limits) => {
+    const leaves = controlPlane.repairsOnly === true ? "all" : request && "held";
+    const run = isUndo === true ? undefined : ({ ...this.progress, leaves, heldPods: this.heldPods } as const);
+    const comparison = compare(controlPlane, observations, history.lastApplied, consents);
+    const plan = guardChanges(comparison, run, (allowed, limits) => {
       const makeEtcdPlan: EtcdPlanner = (input) => {
         onEtcd?.({ ...input, ...limits });
         return (parts?.planEtcd ?? planEtcd)({ ...input, ...limits, consents });

@@ -2,7 +2,8 @@
 
 import { advice, quorate } from "../../core/advice";
 import type { Finding } from "../../core/finding";
-import { type Drift, isRetried, type Plan } from "../control-plane-plan";
+import { knownFields } from "../../core/known-fields";
+import { type Drift, differenceOf, isRetried, type Plan } from "../control-plane-plan";
 import { isReplacement, replacementFindings } from "../plan/certificates/replaced-ca-findings";
 import { driftFinding } from "../plan/report/drift-finding";
 import { withoutSymptomRemedies } from "../plan/report/remedies";
@@ -32,7 +33,7 @@ const order: readonly Drift["kind"][] = [
   "service-not-enabled",
 ];
 
-type Reported = Pick<Plan, "drifts" | "problems" | "notes"> & Partial<Pick<Plan, "blockers">>;
+type Reported = Pick<Plan, "drifts" | "problems" | "notes"> & Partial<Pick<Plan, "blockers" | "differences">>;
 
 /** Returns the causes, all differences from the declaration, the other problems and the notes. A cause's symptoms get no advice. */
 export function findingsOf(plan: Reported, causes: readonly Finding[] = []): readonly Finding[] {
@@ -46,7 +47,7 @@ export function findingsOf(plan: Reported, causes: readonly Finding[] = []): rea
   return withoutSymptomRemedies([...causes, ...symptoms], plan.blockers ?? []);
 }
 
-function symptomsOf({ drifts, problems, notes }: Reported): readonly Finding[] {
+function symptomsOf({ drifts, problems, notes, differences }: Reported): readonly Finding[] {
   const rank = (drift: Drift) => order.indexOf(drift.kind);
   const faults = drifts
     .filter((drift) => !isReplacement(drift))
@@ -56,7 +57,9 @@ function symptomsOf({ drifts, problems, notes }: Reported): readonly Finding[] {
         return { ...driftFinding(drift), nextStep: advice`run ${quorate("doctor")} to find the cause` };
       const own = problems.find(({ where, about }) => "pod" in drift && drift.pod === about && drift.node === where);
       const nextStep = own === undefined || isRetried(own) ? {} : { nextStep: manualFixAdvice };
-      return { ...driftFinding(drift), ...nextStep };
+      const { kind: difference, ageSeconds } = differenceOf(drift, differences) ?? {};
+      const age = difference === "working-change" ? ageSeconds : undefined;
+      return { ...driftFinding(drift), ...knownFields({ difference, ageSeconds: age }), ...nextStep };
     });
   const driftedPods = new Set(drifts.flatMap((drift) => ("pod" in drift ? `${drift.node} ${drift.pod}` : [])));
   return [

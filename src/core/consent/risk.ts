@@ -49,6 +49,8 @@ interface RiskFacts extends RestoreRiskFacts {
     readonly changedAt: number | undefined;
   };
   "revert-file": FileFacts;
+  /** Each manifest or file, with the time of its last change. */
+  "revert-change": { readonly changed: readonly string[] };
   "overwrite-key": FileFacts;
 }
 

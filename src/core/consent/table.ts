@@ -241,9 +241,19 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     ],
   },
   "revert-file": {
-    meaning: "A file is reverted that an upgrade or a change of members has rewritten.",
+    meaning: "A working file is reverted that an upgrade, a change of members or a person has rewritten.",
     facts: "the live file",
     aliases: [fileRollback],
+  },
+  "revert-change": {
+    meaning:
+      "A working manifest, or the tighter mode or owner of a node's files, is reverted. That may weaken access control or auditing, or have an effect that `up` cannot check.",
+    facts: "the manifest or the files, and when each was changed",
+    aliases: [],
+    remainsOf: ({ where, facts }, first) =>
+      first.kind === "revert-change" &&
+      first.where === where &&
+      facts.changed.every((one) => first.facts.changed.includes(one)),
   },
   "overwrite-key": {
     meaning: "A valid key, CA or encryption configuration is replaced by the declared one.",

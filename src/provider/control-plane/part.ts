@@ -93,11 +93,15 @@ interface Observed {
 export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
   const isWhole = part.declares === undefined;
   const declarationOf = (inputs: JsonObject, context: ResourceContext) => {
-    const { accept, restore, probeTimeoutSeconds, ignoreChanges = [] } = context;
+    const { accept, restore, probeTimeoutSeconds, repairsOnly, ignoreChanges = [] } = context;
     const paths = [...new Set([...(stringsAt(inputs, "ignoreChanges") ?? []), ...ignoreChanges])];
     const controlPlane = part.toControlPlane(paths.length === 0 ? inputs : { ...inputs, ignoreChanges: paths });
     const declared = new IgnoredParts(controlPlaneSchema.parse(declaredOnly(controlPlane))).withoutFileAttributes();
-    return overrideProbeTimeout(withRestore(withAcceptedIds(declared, accept), restore), probeTimeoutSeconds);
+    const requested = withRestore(
+      withAcceptedIds({ ...declared, ...(repairsOnly && { repairsOnly }) }, accept),
+      restore,
+    );
+    return overrideProbeTimeout(requested, probeTimeoutSeconds);
   };
   const loggedObstacles = new LoggedObstacles();
   const cache = new ObservationCache();
@@ -191,8 +195,12 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       if (lines.length > 0) await context.log("info", lines.join("\n"));
       await new ConsentLog(context, record).logLastPlan(controlPlane.accept, plan);
       for (const blocker of plan.blockers) {
-        // An unreachable node is only a warning, because the rest of the plan can still run.
-        await context.log(blocker.reason === "node-unreachable" ? "warning" : "error", renderBlocker(blocker));
+        // An error would keep `pulumi up` from running the rest of the plan.
+        const isAside = blocker.reason === "revert-needs-consent" && plannedSteps(plan).length > 0;
+        await context.log(
+          isAside || blocker.reason === "node-unreachable" ? "warning" : "error",
+          renderBlocker(blocker),
+        );
       }
     },
 
@@ -246,9 +254,9 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           controlPlane: controlPlane,
           nodes,
           clock,
-          planner: async (_declared, seen) => {
+          planner: async (_declared, seen, progress) => {
             await readBackups(seen, nodes);
-            const unguarded = noteLostPods(planner.plan(seen), controlPlane, context.recorded, seen);
+            const unguarded = noteLostPods(planner.plan(seen, progress), controlPlane, context.recorded, seen);
             const guarded = await rehearsal.guard(planner.inputFor(seen), unguarded);
             if (guarded.words !== undefined) {
               void context.log("info", guarded.words);

@@ -1,6 +1,6 @@
 // Assigns each drift of a control plane to the static pod, service, file, etcd member or node whose row shows it.
 
-import type { Drift, Plan } from "../../control-plane/control-plane-plan";
+import { type Drift, differenceOf, type Plan } from "../../control-plane/control-plane-plan";
 import { driftFinding } from "../../control-plane/plan/report/drift-finding";
 import { unreachable } from "../../core/errors";
 import { findingSentence } from "../../core/finding-text";
@@ -11,8 +11,12 @@ import { type DriftedPart, liveAndDeclared } from "../../runs/state/drifted-part
 import { fileDifferences } from "./file-drift";
 
 /** Returns the drifted parts. The plan's secrets must already be masked. */
-export function driftedParts({ drifts }: Plan): readonly DriftedPart[] {
-  return drifts.flatMap(partsOf);
+export function driftedParts({ drifts, differences }: Plan): readonly DriftedPart[] {
+  return drifts.flatMap((drift) => {
+    const { kind = "fault" } = differenceOf(drift, differences) ?? {};
+    const label = kind === "fault" ? "" : ` (${kind.replace("-", " ")})`;
+    return partsOf(drift).map((part) => ({ ...part, summary: `${part.summary}${label}` }));
+  });
 }
 
 function partsOf(drift: Drift): readonly DriftedPart[] {

@@ -1,29 +1,17 @@
 // Renders a result for the terminal: one row per node, then the findings, the blockers, the plan and the verdict (a one-sentence summary).
 
-import { styleText } from "node:util";
 import { adviceText } from "../../core/advice";
 import { acceptedText } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import type { StoredFinding } from "../../core/finding";
-import { blockerParts, findingParts, headline, labelledText, type TextParts } from "../../core/finding-text";
+import { blockerParts, findingParts } from "../../core/finding-text";
 import { type PlannedStep, stepText } from "../../core/planned-step";
-import { printable } from "../../core/printable";
-import { shortenMessage } from "../../core/shorten-message";
-import { wrappedLines } from "../../core/wrapped-text";
 import type { ReportHealth } from "../report";
 import { wholeDirector } from "../run-record";
 import { isShellDeniedBlocker, isUnreachableBlocker, type ResultPart, type RunResult } from "../run-result";
 import { clusterDetail } from "./cluster-detail";
+import { type Colour, layOut, type Screen, sections, shortened, titled, wrapped } from "./layout";
 import { exitCodes } from "./verdict";
-
-export interface Screen {
-  /** Maximum characters per line. Default: no wrapping. */
-  readonly width?: number | undefined;
-  /** Default: no colour. */
-  readonly hasColour?: boolean;
-}
-
-type Colour = Parameters<typeof styleText>[0];
 
 const colours: Readonly<Record<ReportHealth, Colour>> = {
   up: "green",
@@ -37,9 +25,6 @@ const unconfirmed = "no fault found, but the run failed";
 
 /** With up to this many nodes, every node gets a row. With more nodes, only the unhealthy nodes get a row. */
 const rowsShown = 12;
-
-/** Evidence is truncated to this many characters. `--json` and reports have the full text. */
-const evidenceCharactersMax = 600;
 
 /** Renders everything except the verdict, in the order that an on-call engineer needs it. */
 export function renderResultBody(result: RunResult, screen: Screen = {}): readonly string[] {
@@ -120,7 +105,13 @@ export function renderFindings(
 ): readonly string[] {
   const merged = new Map<string, StoredFinding & { readonly places: readonly string[] }>();
   for (const finding of findings) {
-    const key = JSON.stringify([finding.severity, finding.cause, finding.evidence, finding.nextStep]);
+    const key = JSON.stringify([
+      finding.severity,
+      finding.cause,
+      finding.evidence,
+      finding.nextStep,
+      finding.difference,
+    ]);
     const { places = [], explains = [] } = merged.get(key) ?? {};
     const effects = [...new Set([...explains, ...(finding.explains ?? [])])];
     merged.set(key, { ...finding, explains: effects, places: [...places, finding.where] });
@@ -128,13 +119,30 @@ export function renderFindings(
   const all = [...merged.values()];
   const faults = all.filter(({ severity }) => severity === "fault");
   const notes = all.filter(({ severity }) => severity === "note");
-  const lines = (finding: (typeof all)[number]) =>
-    layOut(findingParts({ ...finding, where: [...new Set(finding.places)].join(", ") }), screen);
+  const lines = ({ places, ageSeconds, ...finding }: (typeof all)[number]) => {
+    const age =
+      ageSeconds === undefined
+        ? ""
+        : ` (${ageSeconds < 3600 ? countText(Math.ceil(ageSeconds / 60), "minute") : ageText(ageSeconds)} old)`;
+    return layOut(findingParts({ ...finding, where: `${[...new Set(places)].join(", ")}${age}` }), screen);
+  };
+  const edits = faults.filter(({ difference }) => difference === "edit");
+  const working = faults.filter(({ difference }) => difference === "working-change");
+  const rest = faults.filter((finding) => !edits.includes(finding) && !working.includes(finding));
   // The rows and the verdict of `doctor` count a problem once for each node.
-  const count = noun === "problem" ? faults.flatMap(({ places }) => places).length : faults.length;
-  const faultLines = titled(`${countText(count, noun)} found`, faults.flatMap(lines));
-  const noteLines = titled(countText(notes.length, "note"), notes.flatMap(lines));
-  return [...faultLines, ...(faults.length > 0 && noteLines.length > 0 ? [""] : []), ...noteLines];
+  const count = noun === "problem" ? rest.flatMap(({ places }) => places).length : rest.length;
+  const group = (title: string, some: typeof all) => {
+    const hasSides = some.some(({ difference, cause }) => difference !== undefined && cause.includes(" => "));
+    return titled(hasSides ? `${title} (live => declared)` : title, some.flatMap(lines));
+  };
+  return [
+    group(`${countText(count, rest.length < faults.length ? "fault" : noun)} found`, rest),
+    group(`${countText(edits.length, "edit")} of the declaration`, edits),
+    group(`${countText(working.length, "working change")} on the nodes`, working),
+    group(countText(notes.length, "note"), notes),
+  ]
+    .filter((part) => part.length > 0)
+    .flatMap((part, index) => (index === 0 ? part : ["", ...part]));
 }
 
 /** Renders the planned steps in order. Reasons are omitted: the findings and the runbook give them. */
@@ -163,15 +171,6 @@ function renderBlockers(title: string, blockers: RunResult["blockers"], screen: 
 }
 
 /** Lays out a finding or blocker: the headline in `colour`, then one indented paragraph for each detail. */
-function layOut(parts: TextParts, screen: Screen, colour?: Colour): readonly string[] {
-  const details = parts.details.flatMap((detail) => {
-    const [label, text] = labelledText(detail);
-    const shown = detail.role === "evidence" ? shortened(text) : text;
-    return wrapped(`      ${label}`, shown, screen, detail.role === "next" ? undefined : "dim");
-  });
-  return [...wrapped("  ", headline(parts), screen, colour), ...details];
-}
-
 function renderFailures(steps: RunResult["steps"], screen: Screen): readonly string[] {
   const lines = steps
     .filter(({ outcome }) => outcome !== "done")
@@ -262,24 +261,4 @@ function renderMessages({ messages }: RunResult, screen: Screen): readonly strin
     return wrapped("  ", `${head}${text}`, screen, severityColours[severity]);
   });
   return titled("Messages", lines);
-}
-
-function shortened(evidence: string): string {
-  const text = shortenMessage(evidence);
-  return text.length > evidenceCharactersMax ? `${text.slice(0, evidenceCharactersMax)}...` : text;
-}
-
-function titled(title: string, lines: readonly string[]): readonly string[] {
-  return lines.length === 0 ? [] : [`${title}:`, ...lines];
-}
-
-function sections(...parts: readonly (readonly string[])[]): readonly string[] {
-  return parts.filter((part) => part.length > 0).flatMap((part) => [...part, ""]);
-}
-
-/** Wraps text after a prefix, with a hanging indent. Control characters are escaped so that remote output cannot move the cursor. */
-function wrapped(head: string, text: string, { width, hasColour }: Screen, colour?: Colour): readonly string[] {
-  const lines = wrappedLines(printable(`${head}${text.trimEnd()}`), width ?? Number.POSITIVE_INFINITY, head.length);
-  if (hasColour !== true || colour === undefined) return lines;
-  return lines.map((line) => styleText(colour, line, { validateStream: false }));
 }

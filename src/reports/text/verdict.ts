@@ -149,11 +149,12 @@ function stateClauses(outcome: RunOutcome, exitCode: number): readonly string[] 
     const subject = `${countText(uncompared.length, noun)} ${uncompared.length === 1 ? "was" : "were"}`;
     return [`${subject} not compared with the new declaration, because an input is not known yet`];
   }
-  const inSync = nodes.filter(isHealthy).length;
-  const total = countText(nodes.length, noun);
+  const [inSync, total] = [nodes.filter(isHealthy).length, countText(nodes.length, noun)];
   const isSingle = nodes.length === 1;
   if (inSync === nodes.length) {
     if (!isAllClear(exitCode)) return failureClauses(outcome, exitCode);
+    const left = outcome.findings.filter(({ kind }) => kind === "difference-left").length;
+    if (left > 0) return [`no fault remains; ${countText(left, "difference")} left alone`];
     return [isSingle ? `the ${noun} is in sync` : `all ${total} are in sync`];
   }
   const drifted = faultyNodes(outcome).map(({ name }) => name);

@@ -36,6 +36,7 @@ const runOrderSchema = z.object({
     .optional()
     .describe("The risk IDs of this run. They are not stored in the stack's state."),
   probeTimeoutSeconds: probeTimeoutSchema.optional(),
+  repairsOnly: z.boolean().optional().describe("Leave edits and working changes as they are."),
   skipsHashes: z
     .boolean()
     .optional()

@@ -10,8 +10,9 @@ import {
 import { recordedCasSchema } from "../../certificates/observation";
 import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { withPodDigests } from "../../control-plane/plan/changes/applied-pods";
 import type { RecordedState, StoredSnapshots } from "../../control-plane/plan/history";
-import type { JsonObject } from "../../core/json";
+import { type JsonObject, objectAt, textAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { parseHexId } from "../../etcd/member-id";
 import { isAcceptedByName } from "../../etcd/plan/assess/cluster-identity";
@@ -19,9 +20,15 @@ import { lastAppliedSchema } from "../../nodes/live-change";
 
 /** Returns the state that the last create or update recorded. */
 export function recordedState(outputs: JsonObject): RecordedState {
-  const lastApplied = lastAppliedSchema.safeParse(outputs.lastApplied).data;
+  const lastApplied = withPodDigests(lastAppliedSchema.safeParse(outputs.lastApplied).data, declaredNodes(outputs));
   const lastAuthorities = recordedCasSchema.safeParse(outputs.lastAuthorities).data;
   return { ...recordedEtcdState(outputs), ...knownFields({ lastApplied, lastAuthorities }) };
+}
+
+/** Returns the nodes of a ControlPlane, or the one node of a StaticPod. */
+function declaredNodes(outputs: JsonObject): JsonObject {
+  const [node, name] = [textAt(outputs, "node"), textAt(outputs, "pod", "metadata", "name")];
+  return node && name ? { [node]: { staticPods: { [name]: objectAt(outputs, "pod") } } } : objectAt(outputs, "nodes");
 }
 
 export function recordedEtcdState(outputs: JsonObject): RecordedState {

@@ -5,7 +5,8 @@ import { defaultArchiveDirectory, defaultManifestDirectory } from "../../control
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectAt, textAt } from "../../core/json";
 import { replaceEscaped } from "../../core/markdown";
 import { credentialsIn, markPasswords } from "../../core/password";
-import { childPath } from "../../core/property-diff";
+import { childPath, renderPath } from "../../core/property-diff";
+import { parsePath } from "../../core/property-path";
 import { secretSignature, signatureKey, unknownSentinels } from "../../wire/signatures";
 
 /** Plain values, plus the paths of the values that are secret or not yet known. */
@@ -126,11 +127,16 @@ export function withRecordedDigests(inputs: PlainProperties, recorded: PlainProp
   return { ...inputs, secretTexts: [...inputs.secretTexts, ...digests] };
 }
 
-/** Checks for a digest in `lastApplied` that covers a secret file. It would confirm a guessed password. */
+/** Checks for a digest in `lastApplied` that covers a secret file or Pod. It would confirm a guessed password. */
 function isDigestOfSecret(path: string, secretPaths: readonly string[]): boolean {
-  const [, node, file = ""] =
-    /^lastApplied(.+?)(?:(\["\/.*\])\.(?:declared|live)|\["reader .*\]\.files)$/.exec(path) ?? [];
-  return node !== undefined && hasSecretAt({ secretPaths }, `nodes${node}.files${file}`);
+  if (!path.startsWith("lastApplied")) return false;
+  const [, node = "", subject = "", field = ""] = parsePath(path).map(String);
+  const isSecret = (...inner: string[]) => hasSecretAt({ secretPaths }, renderPath(["nodes", node, ...inner]));
+  if (subject.startsWith("reader ")) return field === "files" && isSecret("files");
+  if (!["declared", "live", "former"].includes(field)) return false;
+  if (subject.startsWith("/")) return isSecret("files", subject);
+  // A StaticPod has its Pod in `pod`.
+  return isSecret("staticPods", subject) || hasSecretAt({ secretPaths }, "pod");
 }
 
 /** Maps each element or property of a value. `map` also receives the path of the element. */

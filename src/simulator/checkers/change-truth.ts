@@ -1,11 +1,12 @@
 // The conditions that justify each refusal about versions and irreversible flags. The conditions use the true simulated state, not the
 // planner's output.
 
-import type { JsonObject } from "../../core/json";
+import { isEqualJson, type JsonObject } from "../../core/json";
 import { compareVersions, minorsAhead, parseVersion, type Version } from "../../core/version";
 import { memberData, worldNodes } from "../../etcd/world/etcd-world";
 import { clusterVersion } from "../../etcd/world/versions";
 import type { ChangeReason } from "../../nodes/change-reasons";
+import type { FileDeclaration } from "../../nodes/files/declaration";
 import { versionedImage } from "../../nodes/image";
 import { containersIn } from "../../nodes/pod";
 import { apiReferences } from "../../nodes/pod-references";
@@ -48,6 +49,12 @@ export const changeTruths: Readonly<Record<ChangeReason, IsGiven>> = {
     Object.values(world.nodes[node]?.disk?.files ?? {}).some(
       (file) => (file.writtenBy ?? file.changedBack) !== undefined,
     ),
+  "revert-needs-consent": (world, node, { controlPlane }) =>
+    Object.entries(controlPlane.nodes[node]?.files ?? {}).some(([path, file]) => isChanged(world, node, path, file)) ||
+    Object.entries(controlPlane.nodes[node]?.staticPods ?? {}).some(([name, pod]) => {
+      const content = world.nodes[node]?.manifests[`${name}.yaml`]?.content;
+      return content !== undefined && "pod" in content && !isEqualJson(content.pod as JsonObject, pod);
+    }),
   "rollback-needs-consent": (_world, _node, { lastApplied }) => lastApplied !== undefined,
   // A newer version on any node also justifies this refusal. If that member does not respond, the planner cannot confirm that the cluster
   // version is still the old one.
@@ -60,6 +67,13 @@ export const changeTruths: Readonly<Record<ChangeReason, IsGiven>> = {
     nodes[node]?.rejectsApiReferences === true &&
     Object.values(controlPlane.nodes[node]?.staticPods ?? {}).some((pod) => apiReferences(pod).length > 0),
 };
+
+function isChanged(world: World, node: string, path: string, file: FileDeclaration): boolean {
+  const { text, owner, mode } = fileAt(world, node, path);
+  if (file.kind === "shared") return true;
+  const hasOtherText = file.kind === "configuration" && (file.absent === true || text !== file.content);
+  return hasOtherText || (file.owner ?? owner) !== owner || (file.mode ?? mode) !== mode;
+}
 
 function hasVersion(world: World, subject: Subject, isWanted: (order: number) => boolean): boolean {
   return livePairs(world, subject).some(([live, declared]) => {

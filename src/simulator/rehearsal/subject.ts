@@ -132,8 +132,8 @@ export async function runUp(
       controlPlane,
       nodes: checker.watchNodes(watchNodes(nodes)),
       clock: checker.watchClock(watchClock(simulatedClock(holder, scripts))),
-      planner: (_controlPlane, observations) => {
-        const plan = planner.plan(observations);
+      planner: (_controlPlane, observations, progress) => {
+        const plan = planner.plan(observations, progress);
         checker.notePlan(plan, observations);
         return plan;
       },

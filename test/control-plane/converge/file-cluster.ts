@@ -10,7 +10,7 @@ import { diskOf } from "../../../src/nodes/world/disk";
 import { advance, type Fault, injectFault, memoryWorld, type World } from "../../../src/simulator";
 import { declareKubeadmFiles, withKubeadmFiles } from "../../../src/simulator/kubeadm-files";
 import { planOf, runUp, type UpWatcher } from "../../../src/simulator/rehearsal/subject";
-import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
+import { appliedIn, etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 
 export function stepName(step: Step): string {
   const subject = step.kind === "settleFiles" ? step.as : subjectOf(step).replace(/.*\//, "");
@@ -26,6 +26,19 @@ export class FileCluster {
   constructor(count: number) {
     this.world = advance(withKubeadmFiles(kubeadmWorld(count, "files")), 200);
     this.controlPlane = declareKubeadmFiles(etcdDeclaration({}, count));
+  }
+
+  /** Records the nodes as an `up` does, so that a later change of the declaration is an edit. */
+  applied(): this {
+    this.recorded = { ...this.recorded, lastApplied: appliedIn(this.world, this.controlPlane) };
+    return this;
+  }
+
+  /** Accepts the risks that the preview names. */
+  accepting(): this {
+    const accept = this.preview().blockers.flatMap(({ risks = [] }) => risks.map(({ id }) => id));
+    this.controlPlane = { ...this.controlPlane, accept };
+    return this;
   }
 
   /** Injects the faults, and lets `seconds` pass. */

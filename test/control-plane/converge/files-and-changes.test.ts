@@ -108,7 +108,7 @@ describe("a file and a manifest", function () {
   this.timeout(60_000);
 
   function changed(count: number, level: string, from = "--allow-privileged=true", to = "--allow-privileged=false") {
-    const cluster = new FileCluster(count).edit(auditPolicy, "Metadata", level);
+    const cluster = new FileCluster(count).applied().edit(auditPolicy, "Metadata", level);
     cluster.controlPlane = mapStrings(cluster.controlPlane, (text) => text.replace(from, to));
     return cluster;
   }

@@ -50,7 +50,7 @@ describe("repairing files", function () {
   this.timeout(60_000);
 
   it("shows damage before the reboot, writes all files first, and restarts each reader once", async () => {
-    const cluster = new FileCluster(1).suffer(damage);
+    const cluster = new FileCluster(1).suffer(damage).accepting();
     const { drifts, steps } = cluster.preview();
     expectWording([...drifts.map(renderDrift), ...steps.map(renderStepLine)]);
     expect((await cluster.repair()).slice(damage.length)).to.deep.equal([
@@ -63,7 +63,12 @@ describe("repairing files", function () {
   });
 
   it("repairs the same damage after the reboot", async () => {
-    expectWording(await new FileCluster(1).suffer([...damage, ...rebooted("cp-0")]).repair());
+    expectWording(
+      await new FileCluster(1)
+        .suffer([...damage, ...rebooted("cp-0")])
+        .accepting()
+        .repair(),
+    );
   });
 
   it("restarts no process that is known to run the declared files", async () => {
@@ -130,14 +135,17 @@ describe("rolling out a declared file", function () {
   ];
 
   it("changes one node at a time, the broken one first [guard: change-files-on-two-nodes]", async () => {
-    const cluster = new FileCluster(3).suffer([removed(config, "cp-1"), restarted("kubelet", "cp-1")]);
+    const cluster = new FileCluster(3).applied().suffer([removed(config, "cp-1"), restarted("kubelet", "cp-1")]);
     expect(await cluster.edit(config, "110", "120").repair()).to.deep.equal(
       ["cp-1", "cp-0", "cp-2"].flatMap(rollout).filter((step) => step !== "cp-1 restartPod kube-scheduler"),
     );
   });
 
   it("restarts nothing while a peer is down, unless the node is selected [guard: restart-reader-without-peers]", async () => {
-    const cluster = new FileCluster(3).suffer([off("cp-2")]).edit(config, "110", "120");
+    const cluster = new FileCluster(3)
+      .applied()
+      .suffer([off("cp-2")])
+      .edit(config, "110", "120");
     const { steps, reasons } = await cluster.up();
     expect(steps).to.deep.equal([]);
     expect(reasons).to.include("file-needs-healthy-peers");
@@ -146,7 +154,7 @@ describe("rolling out a declared file", function () {
   });
 
   it("does not load a written file if a peer has failed since [guard: restart-before-files, node-gate]", async () => {
-    const cluster = new FileCluster(3).edit(config, "110", "120");
+    const cluster = new FileCluster(3).applied().edit(config, "110", "120");
     let hasWritten = false;
     await cluster.up({ onEvent: ({ kind }) => (hasWritten ||= kind === "step-ended"), isCancelled: () => hasWritten });
     const { steps, reasons } = await cluster.suffer([off("cp-2")]).up();
@@ -161,7 +169,7 @@ describe("rolling out a declared file", function () {
   ] as const;
   for (const [reader, path, from, to] of mistakes)
     it(`takes back a file that stops ${reader}, and tries no other node [guard: write-rejected-file]`, async () => {
-      const cluster = new FileCluster(3);
+      const cluster = new FileCluster(3).applied();
       const before = cluster.texts(path);
       cluster.declare(path, ({ content }, node) => ({ content: `${content.replace(from, to)}# ${node}\n` }));
       const { steps, reasons, plan, failures } = await cluster.up();
@@ -175,7 +183,7 @@ describe("rolling out a declared file", function () {
     });
 
   it("tries a rejected file once more with --node, and a corrected file without it", async () => {
-    const cluster = new FileCluster(1).edit(config, "110", "-1");
+    const cluster = new FileCluster(1).applied().edit(config, "110", "-1");
     const { steps, reasons } = await cluster.up();
     cluster.onlyNodes = ["cp-0"];
     expect(await cluster.up()).to.deep.include({ steps, reasons });
@@ -184,7 +192,7 @@ describe("rolling out a declared file", function () {
   });
 
   it("takes back a file with which the kubelet no longer renews its lease [guard: take-back-failed-file]", async () => {
-    const cluster = new FileCluster(3).edit(config, "110", "120");
+    const cluster = new FileCluster(3).applied().edit(config, "110", "120");
     const watchNodes = (nodes: NodeAccess): NodeAccess => ({
       ...nodes,
       async checkApi(node) {
@@ -213,7 +221,7 @@ describe("rolling out a declared file", function () {
   });
 
   it("takes back a file with which only new pods fail [guard: prove-new-pods-start]", async () => {
-    const cluster = new FileCluster(3).edit(config, "110", "120");
+    const cluster = new FileCluster(3).applied().edit(config, "110", "120");
     for (const node of names) {
       const scheduler = { reads: { [config]: "required" }, rejects: ["maxPods: 120"] };
       const readers = { ...diskOf(cluster.world, node).readers, "kube-scheduler": scheduler };
@@ -236,7 +244,7 @@ describe("rolling out a declared file", function () {
     it(`ends with maxPods ${kept} if ${declared} is declared, wherever the first run is killed`, async () => {
       for (const [skip, count] of effects.entries()) {
         for (let afterEffects = Math.max(0, count - 2); afterEffects <= count; afterEffects += 1) {
-          const cluster = new FileCluster(1).edit(config, "110", declared);
+          const cluster = new FileCluster(1).applied().edit(config, "110", declared);
           const kill = { node: "cp-0", how: "kill-operator", script: "dies", skip, afterEffects };
           cluster.world = { ...cluster.world, interruptions: [kill] };
           expect((await cluster.up()).plan).to.equal(undefined);

@@ -23,7 +23,7 @@ describe("up when the saved snapshot is never observed", () => {
     const saved = new Set<string>();
     const result = await converge({
       controlPlane: { ...controlPlane(names, [api]), etcd: declare(3, "systemd") },
-      planner: planControlPlane,
+      planner: (declared, observations) => planControlPlane(declared, observations),
       clock: {
         nowMs: () => nowMs,
         sleep: async (ms) => {

@@ -21,7 +21,7 @@ const replaced = (node: string, path: string, text: string): readonly Fault[] =>
 
 /** Returns a cluster whose API servers mount the policy as one file, and are known to run with the declared one. */
 async function mountingPolicy(count: number): Promise<FileCluster> {
-  const cluster = new FileCluster(count);
+  const cluster = new FileCluster(count).applied();
   const nodes = mapValues(cluster.controlPlane.nodes, (node) => {
     const pod = structuredClone(node.staticPods["kube-apiserver"]);
     pod.spec.volumes.push({ name: "policy", hostPath: { path: policy, type: "File" } });

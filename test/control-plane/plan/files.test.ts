@@ -67,7 +67,8 @@ describe("planning declared files", function () {
       .suffer([
         { kind: "file-written", node: "cp-0", path: "/etc/hosts", text: "127.0.0.1 localhost\n192.0.2.9 api\n" },
       ])
-      .declare("/etc/hosts", () => ({ kind: "shared", entries: { api: ["192.0.2.1"] }, services: ["kubelet"] }));
+      .declare("/etc/hosts", () => ({ kind: "shared", entries: { api: ["192.0.2.1"] }, services: ["kubelet"] }))
+      .accepting();
     expect(await cluster.repair()).to.deep.equal(["cp-0 writeFile hosts", "cp-0 settleFiles finished"]);
     expect(cluster.texts("/etc/hosts")).to.deep.equal(["127.0.0.1 localhost\n192.0.2.1 api\n"]);
   });
@@ -76,6 +77,7 @@ describe("planning declared files", function () {
     const { steps, blockers } = new FileCluster(1)
       .declare(config, () => ({ content: "maxPods: 1\n", services: ["kublet"] }))
       .declare(kubeadmPaths.kubeletProgram, () => ({ mode: "0644" }))
+      .accepting()
       .preview();
     expect(steps).to.deep.equal([]);
     expect(blockers.map(({ reason }) => reason)).to.deep.equal(["file-not-loadable", "file-not-loadable"]);

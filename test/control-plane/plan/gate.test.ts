@@ -108,7 +108,7 @@ describe("the last working API server", function () {
   }
 
   it("does not get a rejected file when --node selects it for another repair", async () => {
-    const cluster = new FileCluster(3).edit(kubeadmPaths.auditPolicy, "Metadata", "Everything");
+    const cluster = new FileCluster(3).applied().edit(kubeadmPaths.auditPolicy, "Metadata", "Everything");
     expect((await cluster.up()).reasons).to.deep.equal(["file-rejected"]);
     withLastServer(cluster).onlyNodes = ["cp-0"];
     const { steps, plan } = await cluster.up();

@@ -6,7 +6,7 @@ import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { type PlannerInput, planOnce } from "../../../src/control-plane/plan/planner";
 import { advance, type Fault, injectFault, memoryWorld, observeNode } from "../../../src/simulator";
 import { runUp } from "../../../src/simulator/rehearsal/subject";
-import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
+import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 
 const names = ["cp-0", "cp-1", "cp-2"];
 const controlPlane = controlPlaneSchema.parse({ ...etcdDeclaration(), certificates: {} });
@@ -16,6 +16,7 @@ const expired = (node: string): Fault => ({
   node,
   path: "/etc/kubernetes/pki/front-proxy-client.crt",
 });
+const lostScheduler = (node: string): Fault => ({ kind: "manifest-removed", node, fileName: "kube-scheduler.yaml" });
 const worldOf = (faults: readonly Fault[]) => advance(faults.reduce(injectFault, kubeadmWorld()), 5);
 
 function plannedKinds(faults: readonly Fault[], scope: Partial<PlannerInput> = {}): readonly string[] {
@@ -37,14 +38,14 @@ describe("the hold rules", () => {
   });
 
   it("wait for no pod while etcd has no quorum [guard: hold-waits-without-quorum]", () => {
-    const typo = misspeltScheduler("cp-0");
+    const typo = lostScheduler("cp-0");
     const outage = ["cp-1", "cp-2"].map((node): Fault => ({ kind: "power-lost", node }));
     expect(plannedKinds([typo])).to.deep.equal(["writeManifest", "waitForPod"]);
     expect(plannedKinds([typo, ...outage])).to.deep.equal(["writeManifest"]);
   });
 
   it("write no manifest for a resource that declares only services [guard: hold-undeclared]", () => {
-    const faults = [misspeltScheduler("cp-1"), kubeletStopped];
+    const faults = [lostScheduler("cp-1"), kubeletStopped];
     expect(plannedKinds(faults)).to.include("writeManifest");
     expect(plannedKinds(faults, { declares: "services" }))
       .to.include("startService")

@@ -262,6 +262,7 @@ describe("a declaration that still names a host that has left etcd", () => {
       etcd: {
         retired: { old: { name: "old", peerUrl: "https://10.0.0.99:2380", clientUrl: "https://10.0.0.99:2379" } },
       },
+      recorded: run({}).state,
       declared: { nodes: JSON.parse(text), certificates: { names: ["10.0.0.99"] } },
     };
   };
@@ -270,7 +271,8 @@ describe("a declaration that still names a host that has left etcd", () => {
     const { plan, ids } = run(stale());
     expect([kindsOf(plan), [...new Set(reasonsOf(plan))]]).to.deep.equal([[], ["former-host-declared"]]);
     expectWording(plan.blockers.filter(({ where }) => where === "cp-0").map(({ message }) => message));
-    expect(kindsOf(run({ ...stale(), accept: ids }).plan)).to.include.members(["writeManifest", "renewCertificates"]);
+    const { steps, laterSteps } = run({ ...stale(), accept: ids }).plan;
+    expect(kindsOf({ steps: [...steps, ...laterSteps] })).to.include.members(["writeManifest", "renewCertificates"]);
   });
 
   it("still replaces a lost manifest", () => {

@@ -118,7 +118,7 @@ describe("an undeclared input that is gone", function () {
 
   /** Declares that every API server needs the file, which cp-1 lacks. */
   function cluster(hasFiles: boolean): FileCluster {
-    const made = new FileCluster(3);
+    const made = new FileCluster(3).applied();
     const nodes = mapValues(made.controlPlane.nodes, ({ files, ...node }) => {
       const pod = structuredClone(node.staticPods["kube-apiserver"]);
       pod.spec.containers[0].command.push(`--oidc-ca-file=${path}`);

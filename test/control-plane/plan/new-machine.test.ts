@@ -61,7 +61,7 @@ describe("a new machine", () => {
   for (const [condition, mentions, change, controlPlane] of lacks)
     it(`gets no keys and no etcd member if ${condition} [guard: hold-chain-for-unready-nodes, hold-unverified-machine]`, () => {
       const { blockers, steps } = planWith([reinstalled], change, controlPlane);
-      const messages = blockers.map(({ message }) => message);
+      const messages = blockers.filter(({ where }) => where === "cp-1").map(({ message }) => message);
       expect(messages.join("\n")).to.contain(mentions);
       expectWording(messages);
       expect(steps.filter(({ node, kind }) => node === "cp-1" || kind.startsWith("etcd"))).to.deep.equal([]);

@@ -95,7 +95,7 @@ describe("a file that another program writes", function () {
   this.timeout(60_000);
   const path = "/var/lib/kubelet/config.yaml";
   const writtenBy = "an ExecStartPre command of kubelet (/opt/prepare.sh)";
-  const valid = (text: string) => `${text}providerID: new\n`;
+  const valid = (text: string) => `${text}containerLogMaxFiles: 9\n`;
 
   /** Changes the file on cp-0. By default, that was before its kubelet started. */
   function changed(edit: (text: string) => string, evidence: object = {}, isLoaded = true): FileCluster {

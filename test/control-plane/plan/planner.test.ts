@@ -7,7 +7,7 @@ import { advance, injectFault, memoryWorld, observeNode, type World } from "../.
 import { trueCluster } from "../../../src/simulator/checkers/truth";
 import { rehearseLive } from "../../../src/simulator/rehearsal/live-subject";
 import { runUp } from "../../../src/simulator/rehearsal/subject";
-import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
+import { appliedIn, etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 
 const correct = etcdDeclaration();
 const withTypo = controlPlaneSchema.parse(
@@ -37,12 +37,13 @@ describe("the planner", () => {
 
   it("rehearses the refusal of a declared typo that has failed on one node, and no write to the others", async () => {
     const world = advance(injectFault(kubeadmWorld(), misspeltScheduler("cp-0")), 300);
-    const input = { controlPlane: withTypo, observations: observe(world), history };
+    const lastApplied = appliedIn(kubeadmWorld(), correct);
+    const input = { controlPlane: withTypo, observations: observe(world), history: { ...history, lastApplied } };
     const refusals = planOnce(input).blockers.map(({ reason, where }) => `${reason} ${where}`);
     expect(refusals).to.deep.equal(["manifest-unproven cp-1", "manifest-unproven cp-2"]);
     const live = await rehearseLive(input, { sample, kinds: ["operator-killed"] });
     if (live.kind !== "rehearsed") expect.fail(live.differences.join("; "));
-    expect([...live.rehearsal.steps]).to.deep.equal([]);
+    expect([...live.rehearsal.steps]).not.to.include("writeManifest");
     expect([...live.rehearsal.reasons]).to.include("manifest-unproven");
     expect(live.rehearsal.failures.flatMap(({ violations }) => violations)).to.deep.equal([]);
   });

@@ -226,16 +226,20 @@ describe("ignoreChanges for files", () => {
     const { nodes } = open(withKubeadmFiles(kubeadmWorld()), [
       { kind: "file-emptied", node, path: config },
       { kind: "file-written", node, path: dropIn, text: "[Service" },
-      { kind: "file-mode-set", node, path: flags, mode: "0600" },
+      { kind: "file-mode-set", node, path: flags, mode: "0666" },
     ]);
     const controlPlane = new IgnoredParts({ ...declaration(), ignoreChanges }).withoutFileAttributes();
-    const { steps, blockers } = planOnce({
+    const {
+      steps,
+      laterSteps = [],
+      blockers,
+    } = planOnce({
       controlPlane,
       history,
       observations: await observeAll(controlPlane, nodes),
     });
     expect(blockers).to.deep.equal([]);
-    return steps.flatMap((step) => ("path" in step ? [step.path] : []));
+    return [...steps, ...laterSteps].flatMap((step) => ("path" in step ? [step.path] : []));
   }
 
   it("leaves alone all files, a mode, or the matches of a pattern", async () => {

@@ -6,7 +6,7 @@ import { planOnce } from "../../../src/control-plane/plan/planner";
 import { noHistory } from "../../../src/control-plane/plan/propose/etcd";
 import { mapValues } from "../../../src/core/json";
 import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
-import { kubeadmDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
+import { appliedIn, kubeadmDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 
 const all = ["cp-0", "cp-1", "cp-2"];
 const scheduler = { fileName: "kube-scheduler.yaml" };
@@ -39,7 +39,7 @@ function outcome(faults: readonly Fault[], misspeltOn: readonly string[] = []) {
   const world = advance(faults.reduce(injectFault, kubeadmWorld()), 600);
   const observations = all.map((node) => observeNode(world, node, declared));
   const { steps, blockers } = planOnce({
-    history: noHistory,
+    history: { ...noHistory, lastApplied: appliedIn(kubeadmWorld(), controlPlaneSchema.parse(right)) },
     controlPlane: declared,
     observations,
   });
@@ -68,6 +68,6 @@ describe("a declared manifest", () => {
 
   it("is written on a node where the pod is already down", () => {
     const faults = [...withoutImage("cp-0"), misspeltScheduler("cp-1"), tampered("cp-2")];
-    expect(outcome(faults)).to.deep.equal({ changed: ["cp-1"], held: ["cp-2"] });
+    expect(outcome(faults)).to.deep.equal({ changed: ["cp-1"], held: [] });
   });
 });

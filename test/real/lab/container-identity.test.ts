@@ -108,12 +108,14 @@ describe("static pods with short image names and single-file mounts", function (
     await cluster.expectWorking();
   });
 
-  it("get the declared authorization configuration back after an edit in place", async () => {
+  it("get the declared authorization configuration back after an edit in place, with consent", async () => {
     const isAllowed = async () =>
       (await shell("kubectl get pods --as alice >&2 && echo yes || echo no")).trim() === "yes";
     await shell(denyAlice);
     await waitUntil("alice is denied", async () => !(await isAllowed()), { deadlineMs: 120_000 });
-    expect(await cluster.expect(0, "up", "--yes")).to.match(/restart kube-apiserver/i);
+    const [risk] = /revert-file-\w+/.exec(await cluster.expect(3, "up", "--yes"));
+    expect(await isAllowed()).to.equal(false);
+    expect(await cluster.expect(0, "up", "--yes", "--accept", risk)).to.match(/restart kube-apiserver/i);
     expect(await isAllowed()).to.equal(true);
     await expectSameFile("kube-apiserver", authorization, authorization);
     await expectInSync();

@@ -248,13 +248,7 @@ async function compare(
     leftOut: stored
       ? listLeftOutFiles(controlPlane, observations, update.nodeFiles.files, stored.origin.isIgnored)
       : [],
-    kept: [
-      ...update.kept,
-      ...allWorded(
-        keptFiles.filter(({ kind }) => kind !== "edited"),
-        reader,
-      ),
-    ],
+    kept: [...update.kept, ...allWorded(keptFiles, reader)].filter(({ kind }) => kind !== "edited"),
     findings: allWorded([...keptFindings(update), ...notes], reader),
     warnings: allWorded(findWarnings(controlPlane, withFiles ? update : withoutFiles, observations), reader),
   };

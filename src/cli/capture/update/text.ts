@@ -70,6 +70,7 @@ const nextSteps = {
   faulty: advice`run ${quorate("preview")} to see the repair; if the change is intended, fix the pod and run this command again`,
   unobserved: "run this command again when the node can be observed",
   unproven: advice`if the pod is still starting, retry in a minute; otherwise run ${quorate("preview")} to see the repair`,
+  edited: advice`run ${quorate("up")} to apply the edit`,
 } as const;
 
 /** Returns one finding for each pod or node whose live changes were not written into the declaration. */
@@ -78,7 +79,7 @@ export function keptFindings({ kept, adopted }: DeclarationUpdate): readonly Fin
     const isPartly = adopted.some((entry) => entry.node === node && entry.pod === pod);
     const subject = pod === undefined ? "all pods keep their" : `${pod} keeps ${isPartly ? "the rest of its" : "its"}`;
     const details = { about: pod, variant: kind, evidence: reason, nextStep: nextSteps[kind] };
-    return fault("declaration-kept", node, `${subject} declaration`, details);
+    return (kind === "edited" ? note : fault)("declaration-kept", node, `${subject} declaration`, details);
   });
 }
 
@@ -87,7 +88,7 @@ const fileSteps: Readonly<Record<KeptFile["kind"], Advice>> = {
   unobserved: nextSteps.unobserved,
   unhealthy: "run this command again when the node is healthy",
   unloaded: advice`if the change is intended, restart that program and run this command again; otherwise run ${quorate("preview")}`,
-  edited: advice`run ${quorate("up")} to apply the edit`,
+  edited: nextSteps.edited,
   conflict: advice`to keep both, undo your edit in the project, run this command again, and repeat the edit; otherwise run ${quorate("preview")}`,
 };
 

@@ -18,6 +18,19 @@ import type { PodContainer } from "./live-pod";
 
 type AppliedFiles = LastApplied[string];
 
+/** The entry that lists the files which have differed at every `up` so far. */
+export const neverAppliedKey = "never applied";
+
+/** An older checkout is recognized for this many edits. */
+const formerMax = 8;
+
+/** Returns the field that lists the earlier declarations, newest first. */
+export function formerField(earlier: AppliedFiles[string] | undefined, declared: string): { readonly former?: string } {
+  const all = [earlier?.declared, ...(earlier?.former?.split(" ") ?? [])];
+  const former = all.filter((digest) => digest && digest !== declared).slice(0, formerMax);
+  return former.length === 0 ? {} : { former: former.join(" ") };
+}
+
 /** Identifies what is on the node. */
 export function liveDigest(node: ObservedNode, path: string): string {
   const sha256 = observedFile(node, path)?.sha256;
@@ -61,16 +74,22 @@ export function recordFiles(
   const drifts = node?.files?.kind === "seen" ? diffFiles(node, declared) : undefined;
   const drifted = (drifts ?? []).map(entryPath);
   const credentials = node === undefined ? {} : declareCredentials(node);
+  const neverApplied: AppliedFiles[string] = {};
   for (const [path, file] of Object.entries(declared.files ?? {})) {
     if (file.kind === "packaged") continue;
     const earlier = previous?.[path];
     if (earlier !== undefined) records[path] = earlier;
-    if (node?.files?.kind !== "seen" || observedFile(node, path)?.state === "unknown" || drifted.includes(path))
+    const isNew = previous !== undefined && previous[neverAppliedKey]?.[path] === undefined;
+    if (node?.files?.kind !== "seen" || observedFile(node, path)?.state === "unknown" || drifted.includes(path)) {
+      if (earlier === undefined && !isNew) neverApplied[path] = "true";
       continue;
+    }
+    const { owner, mode } = observedFile(node, path) ?? {};
+    const attributes = mode === undefined ? {} : { attributes: `${owner} ${mode}` };
     if (file.kind === "issued" || file.kind === "key") {
       const hasBytes = file.kind === "key" && file.fingerprint === `sha256:${observedFile(node, path)?.sha256}`;
       if (hasBytes || (credentials[path] && entryDigest(credentials[path]) === entryDigest(file)))
-        records[path] = { declared: entryDigest(file) };
+        records[path] = { declared: entryDigest(file), ...attributes };
       continue;
     }
     const known = { ...unknownVersions(file), ...file.versions, ...appliedVersions(earlier, "liveWith") };
@@ -85,6 +104,8 @@ export function recordFiles(
     records[path] = {
       declared: entryDigest(file),
       ...(!isPattern(path) && !hasOwnCredential && { live: liveDigest(node, path) }),
+      ...attributes,
+      ...formerField(earlier, entryDigest(file)),
       liveWith: String(new URLSearchParams(live)),
       capturedWith: String(new URLSearchParams(file.versions)),
     };
@@ -94,7 +115,7 @@ export function recordFiles(
     const isStray = drifts?.some((drift) => drift.kind === "file-stray" && drift.path === path) ?? true;
     if (path.startsWith("/") && declared.files?.[path] === undefined && isStray) records[path] = earlier;
   }
-  return records;
+  return Object.keys(neverApplied).length === 0 ? records : { ...records, [neverAppliedKey]: neverApplied };
 }
 
 /** Marks the files that have an edit which another node has not got yet. */

@@ -14,6 +14,10 @@ import { podEvidence } from "../../../nodes/plan/pod-health";
 import type { Drift, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { consentsOf } from "../consents";
+import { type ClassifyFacts, classify } from "../differences";
+import { type Choices, choicesFor } from "../differences/choices";
+import { atStart, type Order, planInOrder } from "../differences/order";
+import type { FileLimits } from "../files/rollout";
 import { applyChangeRules } from "../holds/apply";
 import { adoptLiveChanges, mapPods } from "./adopt";
 import { refuseApiReferences } from "./api-references";
@@ -31,55 +35,82 @@ import {
 import { findVersionChanges, refuseVersionChanges } from "./version-changes";
 
 /** The limits that the plans for etcd and the files must respect. */
-export type ChangeLimits = Pick<EtcdPlanInput, "heldStarts" | "upgrade"> & { readonly heldFiles: readonly HeldFile[] };
+export type ChangeLimits = Pick<EtcdPlanInput, "heldStarts" | "upgrade"> &
+  Pick<FileLimits, "heldFiles" | "fileChoices">;
 
-/** Calls `makePlan` with the part of the declaration that is safe to apply, and adds the refusals to its plan. */
+type MakePlan = (controlPlane: ControlPlaneDeclaration, limits: ChangeLimits) => Plan;
+
+/** The refusals that do not depend on the order of the changes. */
+interface Refusals {
+  readonly pods: readonly HeldManifest[];
+  readonly files: readonly HeldFile[];
+}
+
+/**
+ * Calls `makePlan` with the part of the declaration that is safe to apply now, and adds the refusals to its plan. Without a `run`, the
+ * differences are not classified: an undo restores what the operator has named.
+ */
 export function guardChanges(
-  controlPlane: ControlPlaneDeclaration,
-  observations: readonly NodeObservation[],
-  applied: LastApplied | undefined,
-  consents: Consents,
-  makePlan: (controlPlane: ControlPlaneDeclaration, limits: ChangeLimits) => Plan,
+  comparison: Comparison,
+  run: (Order & Pick<ClassifyFacts, "heldPods">) | undefined,
+  makePlan: MakePlan,
 ): Plan {
-  const comparison = compare(controlPlane, observations, applied, consents);
+  const { observations, applied, consents } = comparison;
   const reversals = findReversals(comparison);
-  const podRefusals = [
+  const pods = [
     ...refuseReversals(reversals, comparison),
     ...refuseApiReferences(comparison),
     ...refuseDataSwitches(comparison),
   ];
-  const kept = podRefusals.map(({ place }) => place);
+  const files = refuseFileReversals(comparison);
+  const isRefused = (node: string, subject: string): boolean =>
+    files.some((held) => held.node === node && held.path === subject) ||
+    pods.some(({ place }) => place.node.node === node && place.pod === subject && livePod(place) === undefined);
+  const allowed =
+    pods.length === 0 ? comparison : compare(allowedDeclaration(pods, comparison), observations, applied, consents);
+  const released = reversals.map(({ change }) => change);
+  const verdicts = run === undefined ? [] : classify(allowed, { isRefused, released, heldPods: run.heldPods });
+  const plan = planInOrder(verdicts, run ?? atStart, (kept) =>
+    planAllowed(comparison, { pods, files }, choicesFor(verdicts, kept), makePlan),
+  );
+  const unused = [...noteUnusedConsents(reversals, comparison), ...noteUnusedFileConsents(comparison, plan.drifts)];
+  return { ...plan, notes: [...plan.notes, ...unused] };
+}
+
+function planAllowed(comparison: Comparison, { pods, files }: Refusals, choices: Choices, makePlan: MakePlan): Plan {
+  const chosen = ({ node, pod }: PodContainer) => choices.pods.get(`${node.node} ${pod}`);
+  const kept = [...pods.map(({ place }) => place), ...comparison.places.filter(chosen)];
   const wanted = findVersionChanges(comparison).filter(({ place }) => !kept.some((other) => isSamePod(place, other)));
   const versionRefusals = refuseVersionChanges(wanted, kept, comparison);
   // Avoid a partial upgrade: if one version change is refused, all version changes are held back.
   const [firstRefusal] = versionRefusals;
   const changes = firstRefusal === undefined ? wanted : [];
   const heldAlong = firstRefusal === undefined ? [] : wanted.map(({ place }) => ({ ...firstRefusal, place }));
-  const refusals = [...podRefusals, ...versionRefusals, ...heldAlong];
+  const refusals = [...pods, ...versionRefusals, ...heldAlong];
   const upgrades = changes.filter(({ isUpgrade }) => isUpgrade);
   const members = upgrades.filter(({ place }) => place.family === "etcd").map(({ place }) => place.node.node);
-  const heldFiles = refuseFileReversals(comparison);
-  const made = makePlan(allowedDeclaration(refusals, comparison), {
-    heldFiles,
+  const allowed = allowedDeclaration(refusals, comparison);
+  const declaration =
+    choices.pods.size === 0
+      ? allowed
+      : mapPods(allowed, (declared, node, pod) => choices.pods.get(`${node} ${pod}`) ?? declared);
+  const made = makePlan(declaration, {
+    heldFiles: [...files, ...choices.keptFiles],
+    fileChoices: choices.files,
     heldStarts: { ...refuseOldBinaries(comparison), ...heldMembers(refusals) },
     ...(upgrades.length === 0 ? {} : { upgrade: { members } }),
   });
   const unwritable = refusals.map(({ place }) => place).filter((place) => livePod(place) === undefined);
-  const plan = applyChangeRules(awaitKeptPods(withRefusals(made, refusals), refusals, controlPlane), {
+  const plan = applyChangeRules(awaitKeptPods(withRefusals(made, refusals), refusals, comparison.controlPlane), {
     comparison,
     unwritable,
     changes,
   });
-  const outdatedFiles = findOutdatedFiles(comparison, heldFiles);
+  const outdatedFiles = findOutdatedFiles(comparison, files);
   return {
     ...plan,
     ...(outdatedFiles.length > 0 && { outdatedFiles }),
-    blockers: [...plan.blockers, ...heldFiles.map(({ blocker }) => blocker)],
-    notes: [
-      ...plan.notes,
-      ...noteUnusedConsents(reversals, comparison),
-      ...noteUnusedFileConsents(comparison, plan.drifts),
-    ],
+    blockers: [...plan.blockers, ...files.map(({ blocker }) => blocker)],
   };
 }
 

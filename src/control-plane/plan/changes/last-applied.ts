@@ -9,6 +9,7 @@ import { containersIn } from "../../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { IgnoredParts } from "../scope/ignored-parts";
 import { markAhead, recordFiles } from "./applied-files";
+import { recordPod } from "./applied-pods";
 import { flagRulesFor, flagValues } from "./flag-rules";
 import { listPodContainers, mainContainer, type PodContainer } from "./live-pod";
 
@@ -29,8 +30,11 @@ export function recordApplied(
       record[node] = recordFiles(previous?.[node], declaration, observedNode(observations, node), places);
     for (const [pod, declared] of Object.entries(staticPods)) {
       const isApplied = applied.some((place) => place.node.node === node && place.pod === pod);
-      const settings = isApplied ? guardedSettingsOf(declared, pod) : previous?.[node]?.[pod];
-      if (settings !== undefined) record[node] = { ...record[node], [pod]: settings };
+      const earlier = previous?.[node]?.[pod];
+      const settings = isApplied ? guardedSettingsOf(declared, pod) : earlier;
+      const place = places.find((own) => own.node.node === node && own.pod === pod && own.drift === undefined);
+      const digests = place && recordPod(place, earlier);
+      if (settings ?? digests) record[node] = { ...record[node], [pod]: { ...settings, ...digests } };
     }
   }
   return Object.keys(record).length === 0 ? undefined : markAhead(record, previous, controlPlane);

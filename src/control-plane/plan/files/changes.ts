@@ -54,7 +54,25 @@ export interface FileChange {
   readonly atRisk: readonly string[];
 }
 
+/** How the repair of a file departs from writing the declared one. */
+export interface FileChoice {
+  readonly node: string;
+  readonly path: string;
+  /** The live text, with only its fault repaired. */
+  readonly text?: string;
+  readonly keepsAttributes?: true;
+  /** True for a file that stays, and that no reader has loaded. Its working readers are not restarted. */
+  readonly isUntried?: true;
+  /** Set if the live file works. The declared one may no longer work, and gets the same checks as an edit. */
+  readonly revert?: "ordinary" | "risky";
+}
+
+function choiceFor({ node }: FileNode, path: string, { fileChoices = [] }: ChangeSources): Partial<FileChoice> {
+  return Object.assign({}, ...fileChoices.filter((choice) => choice.node === node.node && choice.path === path));
+}
+
 interface ChangeSources {
+  readonly fileChoices?: readonly FileChoice[] | undefined;
   readonly observations: readonly NodeObservation[];
   readonly lastApplied: LastApplied | undefined;
   /** The key material that the certificate plan brings back. */
@@ -69,6 +87,7 @@ export function wantedChanges(
   const writes = [...drifts.flatMap((drift) => writeFor(at, drift, sources) ?? []), ...sources.keyWrites];
   const attributes = drifts
     .filter((drift) => drift.kind === "file-attributes" && !writes.some(({ path }) => path === drift.path))
+    .filter(({ path }) => !choiceFor(at, path, sources).keepsAttributes)
     .map((drift): FileChange => {
       const { node, path, readers } = drift;
       const settings = { ...attributesOf(at, path), ...sideEffectOf(at, readers) };
@@ -132,9 +151,10 @@ function writeFor(at: FileNode, drift: FileDrift, sources: ChangeSources): FileW
     return { path, ...why, source: { kind: "text", text }, sparesWorkingReaders: true };
   }
   if (file?.kind !== "configuration" || file.content === undefined) return undefined;
+  const wanted = choiceFor(at, path, sources).text ?? file.content;
   const correct = (content: string): string =>
     etcdFileContent(at.controlPlane, sources.observations, node, path, content);
-  const write = { path, ...why, source: { kind: "text", text: correct(file.content) } } as const;
+  const write = { path, ...why, source: { kind: "text", text: correct(wanted) } } as const;
   if (drift.kind !== "file-differs" || !drift.changes.some(isMembershipChange)) return write;
   // etcd reads these settings only when it starts.
   if (drift.changes.every(isMembershipChange)) return { ...write, sparesWorkingReaders: true };
@@ -143,7 +163,7 @@ function writeFor(at: FileNode, drift: FileDrift, sources: ChangeSources): FileW
   );
   // A failed restart puts the live file back, and systemd starts etcd with it. So that file is first made harmless.
   const text = correct(observedFile(at.node, path)?.text ?? "");
-  const left = diffFile(path, text, file.content);
+  const left = diffFile(path, text, wanted);
   // guard: take-back-to-harmful-setting
   if (restarts && left.kind === "differs" && !left.changes.some(isMembershipChange))
     return { path, ...why, source: { kind: "text", text }, sparesWorkingReaders: true, isInterim: true };
@@ -165,8 +185,10 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
     write.sparesWorkingReaders ??
     (file?.kind === "configuration" && runsDeclaredFiles(at.node, at.declared, reader, lastApplied));
   const loading = readers.filter((reader) => !isWorking(at, reader) || !hasContent(reader));
-  const restart = [...loading, ...(file?.kind === "configuration" ? canaryFor(at, loading, lastApplied) : [])];
-  const affected = new Set([...affectedBy(at, restart), ...exposedTo(at, path, sources)]);
+  const { revert, keepsAttributes } = choiceFor(at, path, sources);
+  const proof = revert === "risky" ? undefined : lastApplied;
+  const restart = [...loading, ...(file?.kind === "configuration" ? canaryFor(at, loading, proof) : [])];
+  const affected = new Set([...affectedBy(at, restart), ...exposedTo(at, path, sources, revert !== undefined)]);
   const working = [...affected].filter((component) => isWorking(at, component) && !lacksApiServer(at, component));
   const earlier = openRecords(at).find((record) => record.path === path);
   const manifests = {
@@ -196,7 +218,7 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
           source,
           ...knownFields({ isInterim: write.isInterim }),
           ...(isNewSecret && { mode: "0600" }),
-          ...attributesOf(at, path),
+          ...(!keepsAttributes && attributesOf(at, path)),
         };
   return { path, step, readers, restart, atRisk: valuable(at, working) };
 }

@@ -36,10 +36,14 @@ const flags = ["--v", "--vmodule", "--log-level", "--logging-format", "--log-flu
  */
 const podLimits = ["maxPods", "--max-pods"];
 
+export function isPodLimit({ path }: Pick<PropertyChange, "path">): boolean {
+  return podLimits.includes(String(parsePath(path).at(-1)));
+}
+
 export function isHarmlessChange({ path, observed, desired }: PropertyChange): boolean {
   // kubespray puts this variable on the command line, so it can hold any flag.
   if (path === "KUBE_LOG_LEVEL") return [observed, desired].every((value) => /^--v=\d+$/.test(String(value)));
   const parts = parsePath(path);
-  if (podLimits.includes(String(parts.at(-1)))) return Number(desired) < 0 || Number(desired) >= Number(observed);
+  if (isPodLimit({ path })) return Number(desired) < 0 || Number(desired) >= Number(observed);
   return flags.includes(String(parts.at(-1))) || keys.some((key) => key.every((name, at) => parts[at] === name));
 }

@@ -4,18 +4,18 @@
 import type { Consents } from "../../../core/consent";
 import type { Finding } from "../../../core/finding";
 import type { NodeDrift } from "../../../nodes/drift";
-import { isFileDrift } from "../../../nodes/files/drift";
+import { type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import type { LastApplied } from "../../../nodes/live-change";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { NodeStep } from "../../../nodes/steps";
-import type { Blocker, Plan } from "../../control-plane-plan";
+import type { Blocker } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { isForecast, type Step } from "../../step";
 import { IgnoredParts } from "../scope/ignored-parts";
 import { ignoredStepBlocker } from "../scope/leave-alone";
 import {
   declaredAt,
   type FileChange,
+  type FileChoice,
   type FileWrite,
   openRecords,
   readersAt,
@@ -46,6 +46,7 @@ export interface FileLimits {
   readonly consents: Consents;
   /** The files whose live content must not be reverted. */
   readonly heldFiles?: readonly { readonly node: string; readonly path: string }[] | undefined;
+  readonly fileChoices?: readonly FileChoice[] | undefined;
   /** The nodes selected with `--node`. Only they get a turn. */
   readonly onlyNodes?: readonly string[] | undefined;
   /** True if the declared files are the ones that the nodes had before, so that they need no test by the owner. */
@@ -105,37 +106,6 @@ export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFact
   );
 }
 
-const freesSpace: readonly Step["kind"][] = ["etcdSaveSnapshot", "etcdCompact", "etcdDefragment", "etcdDisarmAlarms"];
-const restartsMember: readonly Step["kind"][] = ["etcdMoveLeader", "etcdStartMember", "etcdWaitForMember"];
-
-/** Adds what the plan only shows. If nothing is left to run, a change that waits for another node is refused instead. */
-export function withDeferredFiles(plan: Plan, files: FilePlans): Plan {
-  const plans = Object.values(files).filter((own) => own !== undefined);
-  if (plans.length === 0) return plan;
-  const isBusy =
-    !plan.steps.every(isForecast) || plan.drifts.some((drift) => drift.kind === "file-pending" && drift.isAwaited);
-  const blockers = plans.flatMap((own) => [...own.blockers, ...(isBusy ? [] : own.deferred.blockers)]);
-  const distinct = blockers.filter(
-    (blocker, index) => blockers.findIndex(({ message }) => message === blocker.message) === index,
-  );
-  const later = isBusy
-    ? [...plans.flatMap(({ forecasts }) => forecasts), ...plans.flatMap(({ deferred }) => deferred.steps)]
-    : [];
-  // The repair of a full database may wait for the quota in these files.
-  const chain: readonly Step[] = plan.etcd?.chain ?? [];
-  const isRaising =
-    plans.some(({ memberQuotaBytes }) => memberQuotaBytes !== undefined) &&
-    chain.every(({ kind }) => freesSpace.includes(kind) || restartsMember.includes(kind)) &&
-    chain.some(({ kind }) => kind === "etcdDisarmAlarms");
-  const isLast = (step: Step): boolean => isRaising && isForecast(step) && freesSpace.includes(step.kind);
-  return {
-    ...plan,
-    steps: [...plan.steps, ...later].sort((a, b) => Number(isLast(a)) - Number(isLast(b))),
-    blockers: [...plan.blockers, ...distinct],
-    ...(plans.some(({ needsApiChecks }) => needsApiChecks) && { needsApiChecks: true }),
-  };
-}
-
 interface Candidate {
   readonly at: FileNode;
   readonly isUnknown: boolean;
@@ -164,8 +134,12 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
   const ignored = new IgnoredParts(at.controlPlane);
   const keyWrites = writes.filter(({ path }) => !ignored.hasFile(name, path));
   const drifts = at.drifts.filter(isFileDrift).filter((drift) => !ignored.hasDrift(drift));
-  const wanted = wantedChanges(at, drifts, { ...facts, keyWrites }).filter(
-    ({ path }) => !heldFiles.some((held) => held.node === name && held.path === path),
+  const isHeld = ({ kind, path }: FileDrift): boolean =>
+    kind !== "file-attributes" && heldFiles.some((held) => held.node === name && held.path === path);
+  const wanted = wantedChanges(
+    at,
+    drifts.filter((drift) => !isHeld(drift)),
+    { ...facts, keyWrites },
   );
   const isRepaired = (path: string) =>
     keyWrites.some((write) => write.path === path) ||
@@ -265,13 +239,18 @@ function rankOf(at: FileNode): number {
   return (valueIn(at.node.files)?.records?.length ?? 0) > 0 ? 2 : 3;
 }
 
-function planOf(candidate: Candidate, isTurn: boolean, { lastApplied, certificates }: FileFacts): NodeFilePlan {
+function planOf(
+  candidate: Candidate,
+  isTurn: boolean,
+  { lastApplied, certificates, fileChoices = [] }: FileFacts,
+): NodeFilePlan {
   const { at, allowed, risky, refused, blockers, unmet, trial } = candidate;
   let waiting: readonly FileChange[] = candidate.postponed;
   // guard: change-files-on-two-nodes
   if (!isTurn || unmet.length > 0) waiting = [...risky, ...waiting];
   const unloaded = unmet.length === 0 ? [] : dueRestarts(at).flatMap(({ restart }) => restart);
   const lost = lostPrograms(at).filter((drift) => !new IgnoredParts(at.controlPlane).hasDrift(drift));
+  const untried = fileChoices.filter(({ node, isUntried }) => node === at.node.node && isUntried);
   const member = memberOf(at) ?? "";
   const now = allowed.filter((change) => !waiting.includes(change));
   const steps: NodeFileSteps = candidate.isUnknown
@@ -286,7 +265,10 @@ function planOf(candidate: Candidate, isTurn: boolean, { lastApplied, certificat
     lostMemberProgram: lost.find(({ readers }) => readers.includes(member) && isWorking(at, member))?.path,
     keptRunning: [...waiting, ...refused, ...lost]
       .flatMap(({ readers }) => readers)
-      .concat(unloaded)
+      .concat(
+        unloaded,
+        untried.flatMap(({ path }) => readersAt(at, path)),
+      )
       .filter((reader) => isWorking(at, reader))
       .concat(candidate.keptPods),
   };

@@ -17,12 +17,12 @@ interface Facts {
   readonly lastApplied: LastApplied | undefined;
 }
 
-/** Returns the components to watch after such a file gets content that no earlier `up` has seen on the node. */
+/** Returns the components to watch after such a file gets new content, or loses a working change. */
 // guard: spread-file-without-readers
-export function exposedTo(at: FileNode, path: string, facts: Facts): readonly string[] {
+export function exposedTo(at: FileNode, path: string, facts: Facts, isRevert: boolean): readonly string[] {
   const file = at.declared.files?.[path];
   if (file?.kind !== "shared" && (file?.kind !== "configuration" || readersOf(file).length > 0)) return [];
-  const edited = isEdited(at, path, facts);
+  const edited = isRevert ? undefined : isEdited(at, path, facts);
   const isMoving = Object.keys(at.controlPlane.nodes).some((node) => moveOf(at.controlPlane, node) !== undefined);
   // A member that is down may need the repair on all of its peers.
   const isRepair = edited === false || ((edited === undefined || isMoving) && !doAllMembersWork(at, facts));

@@ -111,7 +111,7 @@ function trialsOf(pod: string, { drifts, problems, obstacles = [] }: Plan, obser
  * Checks whether another node declares the same value for the changed setting. If its value differs, the state of its pod does not show
  * whether this node's value works.
  */
-function isShared(change: PropertyChange, other: JsonObject | undefined, own: JsonObject | undefined): boolean {
+export function isShared(change: PropertyChange, other: JsonObject | undefined, own: JsonObject | undefined): boolean {
   if (other === undefined || own === undefined) return false;
   return !podChanges(other, own).some((difference) => isSameSetting(difference, change));
 }

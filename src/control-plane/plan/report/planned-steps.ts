@@ -11,10 +11,10 @@ import { isWait, type Step, stepKind, subjectOf } from "../../step";
  * the digest is keyed with `digestKey`, a per-run secret. Without a key, the digests are empty.
  */
 export function plannedSteps(
-  { steps, drifts }: Pick<Plan, "steps" | "drifts">,
+  { steps, laterSteps = [], drifts }: Pick<Plan, "steps" | "laterSteps" | "drifts">,
   digestKey?: string,
 ): readonly PlannedStep[] {
-  return steps.map((step) => {
+  return [...steps, ...laterSteps].map((step) => {
     const { kind, node: where, reason } = step;
     const subject = subjectOf(step);
     return {

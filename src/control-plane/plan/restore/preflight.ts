@@ -67,6 +67,7 @@ function isLasting({ reason, where, section }: Blocker, files: readonly NodeFile
     return section === "host" || files.some(({ replaced }) => replaced.length > 0);
   // Another node's files install no program, and do not rename the machine.
   if (reason === "machine-not-prepared" && files.some(({ node, lender }) => node === where && lender)) return true;
+  if (reason === "revert-needs-consent") return false;
   const mayNeedSettings = reason === "machine-not-prepared" || Object.hasOwn(changeReasons, reason);
   return mayNeedSettings ? !getsFile(files, where, "settings") : lastingReasons.includes(reason);
 }

@@ -24,6 +24,25 @@ export function diffLines(observed: string, desired: string): readonly PropertyC
   return changes;
 }
 
+/** A part of two texts. Both sides are equal where the texts agree. */
+export interface Piece {
+  readonly live: string;
+  readonly declared: string;
+}
+
+/** Splits two lists of lines or words into the parts that they share, and the parts in between. */
+export function alignPieces(live: readonly string[], declared: readonly string[]): readonly Piece[] {
+  const pieces: Piece[] = [];
+  for (let from = 0, to = 0; from < live.length || to < declared.length; ) {
+    const distance = distanceToCommonLine(live, from, declared, to);
+    const [removed, added] = distance[0] + distance[1] === 0 ? [1, 1] : distance;
+    pieces.push({ live: live.slice(from, from + removed).join(""), declared: declared.slice(to, to + added).join("") });
+    from += removed;
+    to += added;
+  }
+  return pieces;
+}
+
 function distanceToCommonLine(live: readonly string[], from: number, wanted: readonly string[], to: number) {
   for (let distance = 0; distance <= lookaheadLines; distance += 1)
     for (let removed = 0; removed <= distance; removed += 1)

@@ -126,15 +126,20 @@ describe("a flag that was changed on a node", function () {
       expect(writesOf((await site.settles()).applied)).to.deep.equal([`cp-0 ${pod}`]);
     });
 
+  it("is restored on a healthy pod if it only loosens a setting", async () => {
+    const site = await Site.adopted(1);
+    site.inject(added(site, "cp-0", apiServer, "--anonymous-auth=true"));
+    expect(writesOf((await site.settles()).applied)).to.deep.equal([`cp-0 ${apiServer}`]);
+  });
+
   for (const [pod, flag] of [
-    [apiServer, "--anonymous-auth=true"],
     [apiServer, "--etcd-prefix=/registry"],
     ["etcd", "--quota-backend-bytes=8589934592"],
   ] as const)
-    it(`is restored on a healthy pod: ${pod} ${flag}`, async () => {
+    it(`is an ordinary working change if no stored data depends on it: ${pod} ${flag}`, async () => {
       const site = await Site.adopted(1);
       site.inject(added(site, "cp-0", pod, flag));
-      expect(writesOf((await site.settles()).applied)).to.deep.equal([`cp-0 ${pod}`]);
+      expect(reasonsOf(site.preview())).to.deep.equal(["revert-needs-consent"]);
     });
 
   it("is kept if it raises etcd's quota above a declared one that the database exceeds", async () => {
@@ -159,12 +164,12 @@ describe("a flag that was changed on a node", function () {
       expect(site.live("cp-0", apiServer)).to.contain(flag);
     });
 
-  it("is kept if it names another etcd cluster, and restored if it names the same one", async () => {
+  it("is kept if it names another etcd cluster, and an ordinary working change if it names the same one", async () => {
     const site = await Site.adopted(1);
     site.inject(edited("cp-0", apiServer, "https://127.0.0.1:2379", "https://etcd.example:2379"));
     expect(reasonsOf(site.preview())).to.deep.equal(["setting-not-revertible"]);
     site.inject(edited("cp-0", apiServer, "etcd.example", "localhost"));
-    await site.settles();
+    expect(reasonsOf(site.preview())).to.deep.equal(["revert-needs-consent"]);
   });
 
   it("follows the declaration to other etcd servers without consent", async () => {

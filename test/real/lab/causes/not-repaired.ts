@@ -29,6 +29,7 @@ export const notRepaired: Readonly<Record<string, readonly string[]>> = {
     "a priority level that rejects the control plane",
     "a policy that denies leases",
   ],
+  "the API server works, and removing its authentication settings needs consent": ["an OIDC provider that is down"],
   "etcd has lost its data or its quorum, and a restore needs consent": [
     "an etcd whose log is damaged",
     "an etcd whose data is gone",

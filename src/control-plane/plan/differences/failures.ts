@@ -1,0 +1,170 @@
+// Finds what fails on a node, and which settings its errors and doctor's causes name. Stopped is not broken: a component fails only if
+// it has been tried while everything that it needs was up.
+
+import { findCauses } from "../../../causes";
+import { findFailedStarts, hasDependencies } from "../../../causes/failed-starts";
+import { isAboutOthers } from "../../../causes/log-search";
+import { vagueCauses } from "../../../causes/node-causes";
+import { withCurrentLogs } from "../../../causes/obstacles";
+import { type Finding, fault } from "../../../core/finding";
+import type { PropertyChange } from "../../../core/property-diff";
+import { parsePath } from "../../../core/property-path";
+import { answered } from "../../../etcd/observation";
+import { componentOfService } from "../../../nodes/declaration";
+import { observedService, readerStart, withoutUnitSuffix } from "../../../nodes/files/readers";
+import { containersOf, type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
+import { manifestOf } from "../../../nodes/plan/drift";
+import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
+import { type FileNode, isPod, isWorking, memberOf, runsPods, statusOf } from "../files/components";
+import { driftFinding } from "../report/drift-finding";
+import type { Difference } from "./difference";
+import { valuesOf } from "./stakes";
+
+export interface Failures {
+  /** The services and pods that fail by themselves, and not for a known cause outside their settings. */
+  readonly failing: readonly string[];
+  /** The failing ones for which no cause is known at all. */
+  readonly unexplained: readonly string[];
+  /** Component -> its last error. */
+  readonly errors: ReadonlyMap<string, string>;
+  /** What doctor says about the components that do not start, and about the API requests that fail. */
+  readonly ofStarts: string;
+  readonly ofRequests: string;
+}
+
+/** A component that is not ready after this time is worth a diagnosis. */
+const unreadySeconds = 20;
+/** systemd starts the kubelet again within this time. */
+const retrySeconds = 15;
+
+/** The causes that lie in a component's settings, but may not name the setting. */
+const ofSettings =
+  /^((kubelet|runtime)-configuration-broken|cri-disabled|cgroup-driver|static-pod-path|cpu-manager-state|unit-setup-fails|setting-invalid|pod-refused|out-of-memory|probe-\w+)$/;
+
+export function findFailures(
+  at: FileNode,
+  differences: readonly Difference[],
+  observations: readonly NodeObservation[],
+): Failures {
+  const { node, declared, controlPlane } = at;
+  const services = new Set([...Object.keys(declared.services), ...differences.flatMap(({ readers }) => readers)]);
+  const components = [...new Set([...services, ...Object.keys(declared.staticPods)].map(withoutUnitSuffix))];
+  const failedStarts = findFailedStarts(node, declared).map(({ service, component }) => service ?? component);
+  const since = (name: string): number => lastRepair(at, name, differences);
+  const secondsUnready = (name: string): number =>
+    isUnready(at, name, observations) ? at.nowSeconds - Math.max(since(name), readerStart(node, name) ?? 0) : 0;
+  const down = components.filter(
+    (name) =>
+      failedStarts.map(withoutUnitSuffix).includes(name) || (!runsPods(name) && statusOf(at, name).state === "failed"),
+  );
+  const slow = components.filter((name) => secondsUnready(name) >= unreadySeconds);
+  const ofStarts = diagnose(
+    at,
+    [...down, ...slow].map((name) =>
+      fault("start-failed", node.node, "it fails to start", { about: componentOfService(name) }),
+    ),
+  );
+  const requests = at.drifts
+    .filter(({ kind }) => kind === "api-check-failed" || kind === "node-unregistered")
+    .map((drift) => driftFinding(drift));
+  const causesOf = (name: string) =>
+    ofStarts.filter(({ about }) => about === "host" || about === componentOfService(name));
+  const failing = [
+    ...down.filter((name) => wasTriedSince(at, name, since(name))),
+    ...slow.filter((name) => secondsUnready(name) >= controlPlane.containerStartTimeoutSeconds),
+  ].filter((name) => causesOf(name).every(({ code = "" }) => ofSettings.test(code)));
+  const hasAlarm = (answered(valueIn(node.etcd)?.alarms) ?? []).some(({ alarm }) => alarm === "NOSPACE");
+  return {
+    failing,
+    unexplained: failing.filter((name) => causesOf(name).length === 0),
+    errors: new Map(components.map((name) => [name, lastErrorOf(at, name)])),
+    ofStarts: `${textOf(ofStarts)}\n${hasAlarm ? "--quota-backend-bytes ETCD_QUOTA_BACKEND_BYTES" : ""}`,
+    ofRequests: textOf([...requests, ...diagnose(at, requests)]),
+  };
+}
+
+/** Leaves out the vague causes. They name whatever is unusual, and so is every deliberate change. */
+function diagnose({ node, controlPlane }: FileNode, symptoms: readonly Finding[]): readonly Finding[] {
+  if (symptoms.length === 0) return [];
+  return findCauses([withCurrentLogs(node)], symptoms, controlPlane.manifestDirectory).filter(
+    ({ code, severity }) =>
+      severity === "fault" && code !== undefined && !vagueCauses.some((cause) => cause.code === code),
+  );
+}
+
+function textOf(findings: readonly Finding[]): string {
+  return findings.map(({ cause, evidence = "", nextStep = "" }) => `${cause}\n${evidence}\n${nextStep}`).join("\n");
+}
+
+function lastErrorOf(at: FileNode, name: string): string {
+  const { state, problem = "" } = statusOf(at, name);
+  const [file, newest] = [manifestOf(at.node, name), containersOf(at.node, name)?.[0]];
+  const isOutdated = file !== undefined && newest?.state === "exited" && isFromOlderManifest(file, newest);
+  // A service that was stopped has logged no error.
+  const hasFailed = isPod(at, name)
+    ? !isOutdated
+    : state === "failed" || observedService(at.node, name)?.restarts !== undefined;
+  return hasFailed && !isAboutOthers(problem) ? problem : "";
+}
+
+/** Checks for a process that runs without serving, although what it needs is up. */
+function isUnready(at: FileNode, name: string, observations: readonly NodeObservation[]): boolean {
+  if (statusOf(at, name).state !== "starting" || readerStart(at.node, name) === undefined) return false;
+  if (name !== memberOf(at)) return isPod(at, name) && isWorking(at, "kubelet") && hasDependencies(at.node, name);
+  const members = Object.keys(at.controlPlane.etcd?.members ?? {}).map((node) =>
+    valueIn(observedNode(observations, node)?.etcd),
+  );
+  return (
+    members.some((member) => answered(member?.status)?.leaderId) ||
+    members.every((member) => member?.service.hasProcess)
+  );
+}
+
+/** Returns when anything else that the component needs was last started or written. An older error may have had that cause. */
+function lastRepair(
+  { node, declared, nowSeconds }: FileNode,
+  name: string,
+  differences: readonly Difference[],
+): number {
+  const servers = [...Object.keys(declared.services).map(withoutUnitSuffix).filter(runsPods), "etcd", "kube-apiserver"];
+  const order = ["runtime", "kubelet", "etcd", "kube-apiserver"];
+  const rank = (component: string) =>
+    (order.indexOf(componentOfService(component)) + order.length + 1) % (order.length + 1);
+  const needed = servers.filter((server) => rank(server) < rank(name));
+  const files = (valueIn(node.files)?.files ?? []).filter(
+    ({ path }) => !differences.some(({ subject }) => subject === path),
+  );
+  const times = [...needed.map((server) => readerStart(node, server)), ...files.map((file) => file.changedAtSeconds)];
+  return Math.max(0, ...times.map((time = 0) => (time > nowSeconds + 60 ? 0 : time)));
+}
+
+function wasTriedSince(at: FileNode, name: string, seconds: number): boolean {
+  if (!isPod(at, name)) {
+    const { state, detail = "", restarts } = observedService(at.node, name) ?? {};
+    const wasKilled = state === "failed" && restarts === undefined && /\bsignal\b/.test(detail);
+    return !wasKilled && at.nowSeconds - seconds >= retrySeconds;
+  }
+  const createdAt = containersOf(at.node, name)?.[0]?.createdAtSeconds ?? 0;
+  return createdAt > seconds || at.nowSeconds - seconds >= at.controlPlane.containerStartTimeoutSeconds;
+}
+
+/** These keys say nothing without their section. */
+const commonKeys = /^(enabled|mode|path|name|value|port|image|level|type|command|args|kind|version|root|line)$/;
+
+/** Checks whether a text names the setting, or a part of its live value that the declared one lacks. */
+export function names(text: string, change: PropertyChange): boolean {
+  if (text.trim() === "") return false;
+  const key = change.flag ?? parsePath(change.path).findLast((part) => typeof part === "string") ?? "";
+  const [live, declared] = valuesOf(change);
+  const wordsOf = (value: string) => [...value.split(/[\s,="'{}[\]]+/), ...(value.match(/[\w.-]+/g) ?? [])];
+  // A word such as "kubernetes" is in many errors, so a part of a path counts only if it has a digit, a dot or an underscore.
+  const parts = wordsOf(live).filter(
+    (word) =>
+      !declared.includes(word) && !/^(true|false)$/.test(word) && (/[\d._]/.test(word) || !live.includes(`/${word}`)),
+  );
+  const misspelled = change.flag === undefined ? [] : [String(change.observed ?? "").split("=")[0] ?? ""];
+  return [...(commonKeys.test(key) ? [] : [key]), ...misspelled, ...parts]
+    .map((word) => (/^--\w+-/.test(word) ? word.slice(2) : word))
+    .filter((word) => word.length >= 4)
+    .some((word) => new RegExp(`(?<!\\w|\\w-)${word.replace(/[^\w-]/g, "\\$&")}(?![\\w-])`).test(text));
+}

@@ -1,0 +1,205 @@
+// Decides which of a node's differences are faults, and which of their settings to repair.
+//
+//   evidence                                          repaired
+//   the reader has not loaded the difference          all of it, because that disturbs nothing
+//   an error or a cause names settings                those settings
+//   the reader fails, and one setting is at stake     all of it
+//   the reader fails, and several are at stake        only the ordinary settings
+//   the reader is stopped, or fails for other reasons nothing
+
+import { objectAt } from "../../../core/json";
+import type { PropertyChange } from "../../../core/property-diff";
+import { hostOfUrl } from "../../../core/url";
+import { identityFlags } from "../../../etcd/disagreements";
+import { outdatedBecause } from "../../../nodes/container-diff";
+import { isMembershipChange } from "../../../nodes/files/formats";
+import { observedFile, readerStart } from "../../../nodes/files/readers";
+import { containersOf, type NodeObservation } from "../../../nodes/observation";
+import { containersIn } from "../../../nodes/pod";
+import { moveOf } from "../certificates/names";
+import { mainContainer, manifestPod } from "../changes/live-pod";
+import { declaredAt, openRecords } from "../files/changes";
+import { type FileNode, isPod, isWorking, memberOf, runsPods } from "../files/components";
+import type { Difference } from "./difference";
+import { type Failures, findFailures, names } from "./failures";
+import { type Stake, settingName, valuesOf } from "./stakes";
+
+export interface Fault {
+  /** Selects the settings to repair. */
+  readonly isFaulty: (change: PropertyChange) => boolean;
+  /** True if the only evidence is a failed API request, which may still pass by itself. */
+  readonly isSuspected?: true;
+}
+
+export interface NodeFaults {
+  readonly faults: ReadonlyMap<Difference, Fault>;
+  /** The differences that may be why their reader fails, but are no fault for certain. */
+  readonly doubtful: readonly Difference[];
+}
+
+type StakeOf = (change: PropertyChange, difference: Difference) => Stake;
+
+const whole: Fault = { isFaulty: () => true };
+
+export function findFaults(
+  at: FileNode,
+  differences: readonly Difference[],
+  observations: readonly NodeObservation[],
+  stakeOf: StakeOf,
+): NodeFaults {
+  const failures = findFailures(at, differences, observations);
+  const faults = new Map<Difference, Fault>();
+  const open = differences.filter((difference) => !isBeingLoaded(difference));
+  for (const difference of open) {
+    const fault = findOwnFault(difference, failures);
+    if (fault !== undefined) faults.set(difference, fault);
+  }
+  const doubtful: Difference[] = [];
+  for (const component of failures.failing) {
+    const suspects = suspectsOf(at, component, differences, failures);
+    if (isExplained(at, component, suspects, faults) || suspects.some(isBeingLoaded)) continue;
+    const stakes = suspects.flatMap((difference) =>
+      difference.changes.map((change) => ({ difference, change, stake: stakeOf(change, difference) })),
+    );
+    const risky = stakes.filter(({ stake }) => stake !== "none");
+    const families = new Set(
+      risky.map(({ difference, change }) => `${difference.subject} ${familyOf(change, difference)}`),
+    );
+    const isProtective = risky.some(({ stake }) => stake !== "unseen");
+    const isOnlySuspect = families.size <= 1 && (!isProtective || failures.unexplained.includes(component));
+    for (const difference of suspects) {
+      const isOrdinary = (change: PropertyChange): boolean => stakeOf(change, difference) === "none";
+      if (isOnlySuspect || difference.changes.every(isOrdinary)) faults.set(difference, whole);
+      else doubtful.push(difference);
+    }
+  }
+  if (faults.size > 0) return { faults, doubtful };
+  const isNamed = (change: PropertyChange): boolean => names(failures.ofRequests, change);
+  const suspected = open.find(({ part, changes }) => part !== "attributes" && changes.some(isNamed));
+  if (suspected === undefined) return { faults, doubtful };
+  // The reader runs now, and may not start with only some of the flags that belong together.
+  const families = suspected.changes
+    .filter((change) => change.flag !== undefined && isNamed(change))
+    .map((change) => familyOf(change, suspected));
+  const isFaulty = (change: PropertyChange): boolean =>
+    isNamed(change) || families.includes(familyOf(change, suspected));
+  return { faults: faults.set(suspected, { isFaulty, isSuspected: true }), doubtful };
+}
+
+function findOwnFault(difference: Difference, { errors, ofStarts, failing }: Failures): Fault | undefined {
+  const { at, part, subject, readers, changes } = difference;
+  const evidence = [ofStarts, ...readers.map((reader) => errors.get(reader))].join("\n");
+  if (part === "attributes") {
+    const isDenied = /denied|not readable/i.test(evidence) && evidence.includes(subject);
+    const isDamage = changes.some(
+      ({ path, observed, desired }) => path === "label" || (path === "mode" && lacksOwnerRight(observed, desired)),
+    );
+    return isDenied || isDamage || readers.some((reader) => failing.includes(reader) && /denied/i.test(evidence))
+      ? whole
+      : undefined;
+  }
+  if (part === "manifest" && runsDeclaredPod(at, subject)) return whole;
+  const isFaulty = (change: PropertyChange): boolean => isFatal(change, difference) || names(evidence, change);
+  return changes.length === 0 || changes.some(isFaulty) ? { isFaulty } : undefined;
+}
+
+function lacksOwnerRight(live: unknown, declared: unknown): boolean {
+  return (Number.parseInt(String(declared), 8) & ~Number.parseInt(String(live), 8) & 0o500) !== 0;
+}
+
+/** Checks whether the pod still runs as it is declared, and the kubelet has yet to try the live manifest. */
+function runsDeclaredPod({ node, declared }: FileNode, pod: string): boolean {
+  const [live = {}, wanted = {}] = [manifestPod(node, pod), declared.staticPods[pod]];
+  const running = (containersOf(node, pod) ?? []).filter(({ state }) => state === "running");
+  const differsFrom = (from: typeof live): boolean =>
+    containersIn(from).some((container) => {
+      const seen = running.find(({ name }) => name === container.name);
+      return seen === undefined || outdatedBecause(from, container, seen) !== undefined;
+    });
+  return !differsFrom(wanted) && differsFrom(live);
+}
+
+/** Checks for a setting that is wrong whether or not its reader has failed with it yet. */
+function isFatal(change: PropertyChange, { at, part, subject, readers }: Difference): boolean {
+  const { etcd, nodes } = at.controlPlane;
+  if (namesFormerHost(change, at)) return true;
+  if (part === "content" && declaredAt(at, subject)?.kind === "shared") {
+    const members = Object.values(etcd?.members ?? {}).flatMap(({ peerUrl, clientUrl }) =>
+      [peerUrl, clientUrl].map(hostOfUrl),
+    );
+    const isOfNode = [...members, ...Object.keys(nodes), "localhost"].some(
+      (host) => host && names(host, { ...change, observed: undefined }),
+    );
+    return isOfNode || String(change.observed ?? "") === "";
+  }
+  if (isMembershipChange(change) || (part === "manifest" && rejectsOwnProbe(change, at, subject))) return true;
+  const member = memberOf(at) ?? "etcd";
+  if (!readers.includes(member)) return false;
+  const name = settingName(change).replace(/^(service-environment-)?etcd-/, "");
+  const isOfData = /(data|wal)-dir$/.test(name) || (/-volume/.test(name) && change.desired !== undefined);
+  return isOfData || (identityFlags.some((flag) => flag === name) && !isWorking(at, member));
+}
+
+/** The kubelet's HTTP probes are anonymous, and it ends a container whose liveness probe keeps failing. */
+function rejectsOwnProbe(change: PropertyChange, { node }: FileNode, pod: string): boolean {
+  if (change.flag !== "--anonymous-auth" || valuesOf(change)[0] !== "false") return false;
+  const request = objectAt(mainContainer(manifestPod(node, pod) ?? {}, pod), "livenessProbe", "httpGet");
+  return request.path !== undefined && request.httpHeaders === undefined;
+}
+
+/** Checks for the former address of a node that has moved, or the address of a retired member. */
+function namesFormerHost(change: PropertyChange, { controlPlane }: FileNode): boolean {
+  const former = [
+    ...Object.keys(controlPlane.nodes).map((name) => moveOf(controlPlane, name)?.from),
+    ...Object.values(controlPlane.etcd?.retired ?? {}).map(({ peerUrl }) => hostOfUrl(peerUrl)),
+  ];
+  const [live, declared] = valuesOf(change).map((value) => value.split(/[^\w.-]+/));
+  return former.some((host) => host !== undefined && live?.includes(host) && !declared?.includes(host));
+}
+
+/** Checks for a file that a repair has just written. Its reader's last error is from before. */
+function isBeingLoaded({ at, subject, readers, changes }: Difference): boolean {
+  const record = openRecords(at).find(({ path, state }) => path === subject && state === "pending");
+  if (record === undefined || changes.length === 0 || changes.some(isMembershipChange)) return false;
+  const isRewritten = (observedFile(at.node, subject)?.changedAtSeconds ?? 0) > record.writtenAtSeconds + 1;
+  const wasTried = (reader: string): boolean =>
+    isPod(at, reader)
+      ? (containersOf(at.node, reader)?.[0]?.createdAtSeconds ?? 0) > record.writtenAtSeconds
+      : at.nowSeconds - Math.max(record.writtenAtSeconds, readerStart(at.node, reader) ?? 0) > 5;
+  return !isRewritten && !readers.some(wasTried);
+}
+
+/** Returns the component's own differences. If it has none, those of the kubelet and the runtime count where no pod starts. */
+function suspectsOf(
+  at: FileNode,
+  component: string,
+  differences: readonly Difference[],
+  { failing }: Failures,
+): readonly Difference[] {
+  const contents = differences.filter(({ part }) => part !== "attributes");
+  const own = contents.filter(({ readers }) => readers.includes(component));
+  const isNodeWide = runsPods(component) || Object.keys(at.declared.staticPods).every((pod) => failing.includes(pod));
+  return own.length > 0 || !isNodeWide ? own : contents.filter(({ readers }) => readers.some(runsPods));
+}
+
+/** Checks whether another repair may end the component's failure. */
+function isExplained(
+  at: FileNode,
+  component: string,
+  suspects: readonly Difference[],
+  faults: NodeFaults["faults"],
+): boolean {
+  const matters = (readers: readonly string[]): boolean =>
+    readers.some((reader) => reader === component || runsPods(reader));
+  return (
+    suspects.some((difference) => faults.has(difference)) ||
+    [...faults.keys()].some(({ readers }) => matters(readers)) ||
+    at.drifts.some((drift) => drift.kind === "file-missing" && matters(drift.readers))
+  );
+}
+
+/** Flags with the same first word belong together, and so do the keys of one file. */
+function familyOf(change: PropertyChange, { part }: Difference): string {
+  const name = settingName(change).replace(/^spec-(containers-\d+-)?/, "");
+  return part === "manifest" ? (name.split("-")[0] ?? "").replace(/s$/, "") : "";
+}

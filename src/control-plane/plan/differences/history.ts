@@ -1,0 +1,48 @@
+// Tells an edit of the declaration from a change on the node, by what the last `up` recorded.
+
+import { observedFile } from "../../../nodes/files/readers";
+import { entryDigest } from "../../../nodes/files/tree/checksums";
+import type { LastApplied } from "../../../nodes/live-change";
+import { valueIn } from "../../../nodes/observation";
+import { liveDigest, neverAppliedKey } from "../changes/applied-files";
+import { isPodEdited, podDigest } from "../changes/applied-pods";
+import { manifestPod } from "../changes/live-pod";
+import { declaredAt } from "../files/changes";
+import type { Difference } from "./difference";
+
+/**
+ * Checks whether the node still has what the last `up` left, so that only the declaration has changed. A declaration that was applied
+ * before is no edit: it may come from an outdated checkout.
+ */
+export function isEdit(difference: Difference, applied: LastApplied | undefined): boolean {
+  const { at, part, subject } = difference;
+  const entries = applied?.[at.node.node] ?? {};
+  const entry = entries[subject];
+  if (wasPutBack(difference)) return true;
+  if (part === "manifest") {
+    const [live = {}, declared = {}] = [manifestPod(at.node, subject), at.declared.staticPods[subject]];
+    return isPodEdited(entry, live, declared);
+  }
+  const file = declaredAt(at, subject);
+  const live = observedFile(at.node, subject);
+  if (part === "attributes") return entry?.attributes === `${live?.owner} ${live?.mode}`;
+  if (entry === undefined) {
+    const hasFiles = Object.keys(entries).some((key) => key.startsWith("/"));
+    return hasFiles && at.declared.files?.[subject] !== undefined && entries[neverAppliedKey]?.[subject] === undefined;
+  }
+  if (file === undefined || entry.former?.includes(entryDigest(file))) return false;
+  // Other programs write the rest of a hosts file.
+  const isUnchanged =
+    file.kind === "shared" || (entry.live ?? liveDigest(at.node, subject)) === liveDigest(at.node, subject);
+  return isUnchanged && entry.declared !== entryDigest(file);
+}
+
+/** Checks whether `up` itself has put the live manifest or file there, by taking an earlier edit back. */
+function wasPutBack({ at: { node }, part, subject, changedAtSeconds = Infinity }: Difference): boolean {
+  const records = valueIn(node.files)?.records?.filter(({ state }) => state !== "pending") ?? [];
+  return records.some(({ path, writtenAtSeconds, manifests }) => {
+    if (part === "content") return path === subject && changedAtSeconds <= writtenAtSeconds + 1;
+    const old = part === "manifest" ? manifests?.[subject]?.old : undefined;
+    return old !== undefined && podDigest(old) === podDigest(manifestPod(node, subject) ?? {});
+  });
+}

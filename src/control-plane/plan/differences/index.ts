@@ -1,0 +1,192 @@
+// Classifies each difference as a fault, an edit or a working change. `up` repairs the faults first, then applies the edits, and reverts
+// the working changes that have no risk.
+
+import type { JsonObject } from "../../../core/json";
+import type { PropertyChange } from "../../../core/property-diff";
+import type { ChangeBlocker } from "../../../nodes/change-reasons";
+import { isManifestDrift } from "../../../nodes/drift";
+import { diffFile } from "../../../nodes/files/formats";
+import { observedFile } from "../../../nodes/files/readers";
+import { imageSetting, type LiveChange } from "../../../nodes/live-change";
+import { observedNode } from "../../../nodes/observation";
+import { diffNode } from "../../../nodes/plan/drift";
+import { controlPlaneComponents } from "../../../nodes/pod";
+import type { Comparison } from "../changes/live-changes";
+import { manifestPod } from "../changes/live-pod";
+import { type FileNode, fileNodes, isPod, isWorking } from "../files/components";
+import { runsDeclaredFiles } from "../files/loaded";
+import { type Difference, isVersionChange, leavesOf, listDifferences } from "./difference";
+import { type Fault, findFaults } from "./faults";
+import { isEdit } from "./history";
+import { withProtectiveFlags } from "./lost-manifests";
+import { repairPod, repairSyntax, repairText } from "./partial-repair";
+import { isProvenByPeer, type RiskyChange, refuseRevert } from "./reverts";
+import { type Stake, stakeOf } from "./stakes";
+
+export interface Verdict {
+  readonly difference: Difference;
+  readonly kind: "fault" | "edit" | "working-change";
+  /** For a fault that shares its manifest or file with a working change: what to write in place of the declared Pod or text. */
+  readonly repair?: JsonObject | string | undefined;
+  readonly isSuspected?: true | undefined;
+  /** Set for a working change whose revert has a risk, accepted or not. */
+  readonly isRisky?: boolean;
+  /** Set if that risk is not accepted. */
+  readonly refusal?: ChangeBlocker | undefined;
+  /** True if the reader fails, and this may be why. */
+  readonly isDoubtful?: boolean;
+}
+
+export interface ClassifyFacts {
+  /** The pods and files whose revert another rule has refused. */
+  readonly isRefused: (node: string, subject: string) => boolean;
+  /** The settings whose revert another rule has allowed. */
+  readonly released: readonly LiveChange[];
+  /** "NODE POD" -> the held manifest that an earlier plan of this run has seen. A restore or a new member moves it away. */
+  readonly heldPods: Map<string, JsonObject>;
+}
+
+export function classify(comparison: Comparison, facts: ClassifyFacts): readonly Verdict[] {
+  const { controlPlane, observations } = comparison;
+  const nodes = fileNodes(controlPlane, observations, (name) => {
+    const [node, declared] = [observedNode(observations, name), controlPlane.nodes[name]];
+    return node && declared ? diffNode(node, declared, controlPlane.containerStartTimeoutSeconds) : [];
+  });
+  const verdicts = nodes.flatMap((at) => classifyNode(at, nodes, comparison, facts));
+  const held = verdicts.filter(({ refusal }) => refusal !== undefined).map(({ difference }) => difference);
+  const lost = nodes.flatMap((at) =>
+    at.drifts.filter(isManifestDrift).flatMap(({ kind, pod }): readonly Verdict[] => {
+      if (kind === "manifest-differs" || facts.isRefused(at.node.node, pod)) return [];
+      const repair =
+        facts.heldPods.get(`${at.node.node} ${pod}`) ?? withProtectiveFlags(at, pod, held, nodes, observations);
+      const difference: Difference = {
+        at,
+        part: "manifest",
+        subject: pod,
+        readers: [pod],
+        changes: [],
+        changedAtSeconds: undefined,
+      };
+      return repair === undefined ? [] : [{ difference, kind: "fault", repair }];
+    }),
+  );
+  for (const { node, declared } of nodes) {
+    for (const pod of Object.keys(declared.staticPods)) {
+      const [key, live] = [`${node.node} ${pod}`, manifestPod(node, pod)];
+      if (live === undefined) continue;
+      if (held.some(({ at, subject }) => at.node === node && subject === pod)) facts.heldPods.set(key, live);
+      else facts.heldPods.delete(key);
+    }
+  }
+  return [...verdicts, ...lost];
+}
+
+function classifyNode(
+  at: FileNode,
+  nodes: readonly FileNode[],
+  comparison: Comparison,
+  facts: ClassifyFacts,
+): readonly Verdict[] {
+  const { applied, observations, consents } = comparison;
+  const differences = listDifferences(at).filter(({ subject }) => !facts.isRefused(at.node.node, subject));
+  if (differences.length === 0) return [];
+  const edits = differences.filter((difference) => isEdit(difference, applied));
+  const stake = (change: PropertyChange, difference: Difference): Stake => {
+    if (edits.includes(difference) || isUnloaded(difference, comparison) || hasOwnRule(change, difference, facts))
+      return "none";
+    const own = stakeOf(change, difference);
+    return own === "unseen" && isProvenByPeer(change, difference, nodes) ? "none" : own;
+  };
+  const riskyIn = (difference: Difference, changes = difference.changes): readonly RiskyChange[] =>
+    changes.flatMap((change) => {
+      const own = stake(change, difference);
+      return own === "none" ? [] : [{ change, stake: own }];
+    });
+  // A file that is new in the declaration goes with the manifest that names it.
+  const isNew = (difference: Difference): boolean =>
+    edits.includes(difference) && observedFile(at.node, difference.subject)?.state === "missing";
+  const present = differences.filter(
+    (difference) => !isNew(difference) || difference.readers.some((reader) => isFailingWithout(at, reader)),
+  );
+  const { faults, doubtful } = findFaults(at, present, observations, stake);
+  const isRisky = (difference: Difference): boolean => !faults.has(difference) && riskyIn(difference).length > 0;
+  const [mode, ...modes] = differences.filter((difference) => difference.part === "attributes" && isRisky(difference));
+  const ofModes = mode && refuseRevert([mode, ...modes], riskyIn(mode), false, consents);
+  return differences.map((difference): Verdict => {
+    const fault = faults.get(difference);
+    if (fault !== undefined)
+      return {
+        difference,
+        kind: "fault",
+        repair: partialRepair(difference, fault, riskyIn),
+        isSuspected: fault.isSuspected,
+      };
+    const isWanted = edits.includes(difference) || difference.changes.some(isVersionChange);
+    if (!isRisky(difference)) {
+      if (isWanted) return { difference, kind: "edit" };
+      return { difference, kind: difference.isUntried ? "fault" : "working-change" };
+    }
+    const isDoubtful = doubtful.includes(difference);
+    const refusal =
+      difference.part === "attributes"
+        ? ofModes
+        : refuseRevert([difference], riskyIn(difference), isDoubtful, consents);
+    return { difference, kind: "working-change", isRisky: true, refusal, isDoubtful };
+  });
+}
+
+function isFailingWithout(at: FileNode, reader: string): boolean {
+  return at.drifts.some(
+    (drift) =>
+      (drift.kind === "pod-not-running" && drift.pod === reader) ||
+      (drift.kind === "service-not-running" && drift.service === reader && drift.state !== "stopped"),
+  );
+}
+
+/** Returns undefined if the whole manifest or file can be written, because nothing else in it is at stake. */
+// guard: repair-reverts-working-change
+function partialRepair(
+  difference: Difference,
+  { isFaulty }: Fault,
+  riskyIn: (difference: Difference, changes?: readonly PropertyChange[]) => readonly RiskyChange[],
+): JsonObject | string | undefined {
+  const { at, part, subject, changes } = difference;
+  if (part === "manifest") {
+    const [live = {}, declared = {}] = [manifestPod(at.node, subject), at.declared.staticPods[subject]];
+    const isAtStake = riskyIn(difference).some(({ change }) => !isFaulty(change));
+    return isAtStake ? repairPod(live, declared, changes.filter(isFaulty)) : undefined;
+  }
+  const [live, file] = [observedFile(at.node, subject)?.text, at.declared.files?.[subject]];
+  if (part !== "content" || live === undefined || file?.kind !== "configuration" || file.content === undefined)
+    return undefined;
+  const isKept = (change: PropertyChange): boolean =>
+    riskyIn(difference, [change]).some(({ stake }) => stake !== "unseen");
+  const text =
+    changes.length === 0
+      ? repairSyntax(subject, live, file.content)
+      : repairText(subject, live, file.content, isFaulty, isKept);
+  const rest = text === undefined || text === live ? undefined : diffFile(subject, text, file.content);
+  const left = rest?.kind === "differs" ? rest.changes.flatMap(leavesOf) : [];
+  return riskyIn(difference, left).length > 0 && !(changes.length > 0 && left.some(isFaulty)) ? text : undefined;
+}
+
+/** Checks for a file whose declared content the running process is known to have. */
+function isUnloaded({ at, part, subject, readers }: Difference, { applied }: Comparison): boolean {
+  // The API server reloads its structured authentication and authorization settings. Any other pod may reload anything.
+  const isReloadable = /\bAuth\w+Configuration\b/.test(observedFile(at.node, subject)?.text ?? "");
+  const mayReload = (reader: string): boolean =>
+    isPod(at, reader) && (isReloadable || !controlPlaneComponents.includes(reader));
+  const isKnown = (reader: string): boolean =>
+    !mayReload(reader) && runsDeclaredFiles(at.node, at.declared, reader, applied);
+  return part === "content" && readers.length > 0 && readers.every(isKnown);
+}
+
+/** Versions, the flags that stored data depends on, and the manifests captured from a broken cluster have rules of their own. */
+function hasOwnRule(change: PropertyChange, { at, subject }: Difference, { released }: ClassifyFacts): boolean {
+  const setting = change.flag ?? (change.path.endsWith(".image") ? imageSetting : undefined);
+  return (
+    isVersionChange(change) ||
+    (at.declared.unverified !== undefined && isPod(at, subject) && isWorking(at, subject)) ||
+    released.some((own) => own.node === at.node.node && own.pod === subject && own.setting === setting)
+  );
+}

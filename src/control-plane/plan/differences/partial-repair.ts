@@ -1,0 +1,108 @@
+// Repairs the faulty settings of a manifest or a file, and keeps its working changes.
+
+import { isJsonList, isJsonObject, type JsonObject, type JsonValue } from "../../../core/json";
+import type { PropertyChange } from "../../../core/property-diff";
+import { type PathPart, parsePath } from "../../../core/property-path";
+import { diffFile, parseFile } from "../../../nodes/files/formats";
+import { alignPieces, type Piece } from "../../../nodes/files/formats/lines";
+import { alignPod } from "../../../nodes/plan/canonical-pod";
+import { leavesOf } from "./difference";
+
+type Test = (change: PropertyChange) => boolean;
+
+/** Returns the live Pod with the declared values of these changes. */
+export function repairPod(live: JsonObject, declared: JsonObject, changes: readonly PropertyChange[]): JsonObject {
+  const rank = ({ observed, desired }: PropertyChange): number =>
+    Number(desired === undefined) + 2 * Number(observed === undefined);
+  // Removals go backwards, and come before the insertions, so that the indexes still hold.
+  const ordered = changes.toReversed().sort((a, b) => rank(a) - rank(b));
+  return ordered.reduce<JsonValue>(
+    (pod, change) => withChange(pod, parsePath(change.observedPath ?? change.path), change),
+    alignPod(live, declared),
+  ) as JsonObject;
+}
+
+function withChange(value: JsonValue, [key, ...rest]: readonly PathPart[], change: PropertyChange): JsonValue {
+  const isLast = rest.length === 0;
+  const replace = (inner: JsonValue | undefined) => (isLast ? change.desired : withChange(inner ?? null, rest, change));
+  if (isJsonList(value)) {
+    const element = replace(value[Number(key)]);
+    const count = isLast && change.observed === undefined ? 0 : 1;
+    return value.toSpliced(Number(key), count, ...(element === undefined ? [] : [element]));
+  }
+  if (!isJsonObject(value)) return value;
+  const { [String(key)]: old, ...others } = value;
+  const inner = replace(old);
+  return inner === undefined ? others : { ...value, [String(key)]: inner };
+}
+
+/**
+ * Returns the live text with the declared lines in place of the faulty ones. Adjacent lines are usually one edit, and are reverted
+ * together, apart from the settings that `isKept` selects.
+ */
+export function repairText(path: string, live: string, declared: string, isFaulty: Test, isKept: Test): string {
+  const repair = (pieces: readonly Piece[], before: string, after: string, depth: number): string =>
+    pieces
+      .map((piece, index) => {
+        if (piece.live === piece.declared) return piece.live;
+        const [head, tail] = [before + liveText(pieces.slice(0, index)), liveText(pieces.slice(index + 1)) + after];
+        const effect = diffFile(path, live, head + piece.declared + tail);
+        const isValid = parseFile(path, head + piece.declared + tail)?.kind !== "invalid";
+        const changes = isValid && effect.kind === "differs" ? effect.changes.flatMap(leavesOf) : [];
+        const hasFault = changes.some(isFaulty);
+        const hasKept = changes.some((change) => isKept(change) && !isFaulty(change));
+        if (!hasFault) return depth > 0 && isValid && !hasKept ? piece.declared : piece.live;
+        if (!hasKept || depth > 1) return piece.declared;
+        return repair(
+          depth === 0
+            ? singleLines(piece)
+            : alignPieces(wordsOf(piece.live), wordsOf(piece.declared)).flatMap(singleWords),
+          head,
+          tail,
+          depth + 1,
+        );
+      })
+      .join("");
+  return repair(alignPieces(linesOf(live), linesOf(declared)), "", "", 0);
+}
+
+/** Returns the invalid live text with the smallest part reverted that makes it valid. */
+export function repairSyntax(path: string, live: string, declared: string): string | undefined {
+  const hunks = alignPieces(linesOf(live), linesOf(declared));
+  // In a file that was cut off, one declared line could make the rest look valid.
+  const lines = hunks.flatMap((hunk) =>
+    linesOf(hunk.declared).length > linesOf(hunk.live).length ? [hunk] : singleLines(hunk),
+  );
+  for (const pieces of [lines, hunks]) {
+    for (const reverted of pieces.filter((piece) => piece.live !== piece.declared)) {
+      const text = pieces.map((piece) => (piece === reverted ? piece.declared : piece.live)).join("");
+      if (parseFile(path, text)?.kind === "settings") return text;
+    }
+  }
+  return undefined;
+}
+
+function liveText(pieces: readonly Piece[]): string {
+  return pieces.map(({ live }) => live).join("");
+}
+
+function linesOf(text: string): readonly string[] {
+  return text.match(/[^\n]*\n|[^\n]+/g) ?? [];
+}
+
+function wordsOf(text: string): readonly string[] {
+  return text.match(/ *[^\s"']+|[\s\S]/g) ?? [];
+}
+
+function singleLines({ live, declared }: Piece): readonly Piece[] {
+  return pairUp(linesOf(live), linesOf(declared));
+}
+
+function singleWords({ live, declared }: Piece): readonly Piece[] {
+  return pairUp(wordsOf(live), wordsOf(declared));
+}
+
+function pairUp(live: readonly string[], declared: readonly string[]): readonly Piece[] {
+  const length = Math.max(live.length, declared.length);
+  return Array.from({ length }, (_, index) => ({ live: live[index] ?? "", declared: declared[index] ?? "" }));
+}

@@ -1,0 +1,262 @@
+// `up` repairs the faults first, and reverts a working change only if that has no risk, or the risk is accepted.
+
+import { expect } from "chai";
+import { updateDeclaration } from "../../../src/control-plane/capture/declaration";
+import { plannedSteps } from "../../../src/control-plane/plan/report/planned-steps";
+import { findingsOf } from "../../../src/control-plane/text/findings";
+import { mapStrings } from "../../../src/core/json";
+import { fileAt } from "../../../src/nodes/world/disk";
+import { renderFindings } from "../../../src/reports/text/result-text";
+import { recordedState } from "../../../src/runs/state/etcd-history";
+import { type Fault, observeNode } from "../../../src/simulator";
+import { declareKubeadmFiles, kubeadmPaths, withKubeadmFiles } from "../../../src/simulator/kubeadm-files";
+import { edited, reasonsOf, removed, Site, writesOf } from "./changes/site";
+
+const node = "cp-0";
+const apiServer = "kube-apiserver";
+const scheduler = "kube-scheduler";
+const { kubeletConfiguration, auditPolicy, runtimeConfiguration } = kubeadmPaths;
+const hosts = "/etc/hosts";
+
+const typo = edited(node, scheduler, "scheduler.conf", "scheduler.cnof");
+const hardened = (on = node) => edited(on, apiServer, "--allow-privileged=true", "--allow-privileged=false");
+const restart = (reader: string, on = node): Fault => ({ kind: "reader-restarted", node: on, reader });
+const change = (path: string, from: string, to: string, on = node): Fault => ({
+  kind: "file-edited",
+  node: on,
+  path,
+  from,
+  to,
+});
+const stop = (service: string, on = node): Fault => ({ kind: "service-stopped", node: on, service });
+
+async function siteWithFiles(count: 1 | 3 = 1): Promise<Site> {
+  const site = new Site(count);
+  site.world = withKubeadmFiles(site.world);
+  site.controlPlane = declareKubeadmFiles(structuredClone(site.controlPlane));
+  for (const name of site.nodes) {
+    const declared = site.controlPlane.nodes[name];
+    declared.files = { ...declared.files, [hosts]: { kind: "shared", entries: { api: ["192.0.2.1"] } } };
+    site.inject({ kind: "file-written", node: name, path: hosts, text: "192.0.2.1 api\n" });
+  }
+  await site.settles();
+  return site;
+}
+
+const textOf = (site: Site, path: string, on = node) => fileAt(site.world, on, path).text;
+const kindsOf = (site: Site) => site.preview().differences?.map(({ subject, kind }) => `${subject} ${kind}`);
+
+/** Runs `up`, and expects that only held reverts are left. */
+async function repairs(site: Site) {
+  const result = await site.up();
+  expect(result.failures).to.deep.equal([]);
+  expect(reasonsOf(result.plan)).to.deep.equal(["revert-needs-consent"]);
+  expect(result.plan.drifts.filter(({ kind }) => !/^(manifest-differs|file-)/.test(kind))).to.deep.equal([]);
+  expect(site.world.incidents).to.deep.equal([]);
+  return result;
+}
+
+function acceptAll(site: Site): void {
+  const accept = site.preview().blockers.flatMap(({ risks = [] }) => risks.map(({ id }) => id));
+  site.controlPlane = { ...site.controlPlane, accept };
+}
+
+describe("the differences from the declaration", function () {
+  this.timeout(120_000);
+
+  it("repairs a typo on a hardened node, and reverts the rest only with consent [guard: revert-working-change]", async () => {
+    const site = await siteWithFiles();
+    const chmods = [kubeletConfiguration, runtimeConfiguration].map(
+      (path): Fault => ({ kind: "file-mode-set", node, path, mode: "0600" }),
+    );
+    site.inject(...chmods, change(auditPolicy, "Metadata", "RequestResponse"));
+    site.inject(hardened());
+    site.inject(typo);
+    const { applied, plan } = await repairs(site);
+    expect(applied.map(({ kind }) => kind)).to.deep.equal(["writeManifest"]);
+    expect(writesOf(applied)).to.deep.equal([`${node} ${scheduler}`]);
+    expect(plan.blockers).to.have.lengthOf(3);
+    for (const { nextStep } of plan.blockers) expect(nextStep).to.match(/capture --update.*--accept revert-/);
+    acceptAll(site);
+    await site.settles();
+    expect(site.live(node, apiServer)).to.contain("--allow-privileged=true");
+  });
+
+  it("does not write the address of a former load balancer back", async () => {
+    const site = await siteWithFiles();
+    site.inject(change(hosts, "192.0.2.1", "192.0.2.9"), typo);
+    expect(writesOf((await repairs(site)).applied)).to.deep.equal([`${node} ${scheduler}`]);
+    expect(textOf(site, hosts)).to.contain("192.0.2.9");
+  });
+
+  it("reverts a change that its working peers do not have", async () => {
+    const site = await siteWithFiles(3);
+    site.inject(change(runtimeConfiguration, "/var/lib/containerd", "/data/containerd"), restart("containerd"));
+    await site.settles();
+  });
+
+  it("checks the node after an accepted revert of a hosts entry", async () => {
+    const site = await siteWithFiles();
+    site.inject(change(hosts, "192.0.2.1", "192.0.2.9"));
+    acceptAll(site);
+    expect((await site.settles()).applied.map(({ kind }) => kind)).to.deep.equal(["writeFile", "settleFiles"]);
+  });
+
+  it("keeps a stricter setting that has reached only one node", async () => {
+    const site = await Site.adopted(3);
+    site.inject(hardened("cp-1"), typo);
+    await repairs(site);
+    expect(site.live("cp-1", apiServer)).to.contain("--allow-privileged=false");
+  });
+
+  it("repairs first, and then reverts ordinary drift and applies edits [guard: repair-before-changes]", async () => {
+    const site = await siteWithFiles();
+    site.inject(change(kubeadmPaths.kubeletFlags, "--v=2", "--v=6"), restart("kubelet"));
+    site.declare("--allow-privileged=true", "--allow-privileged=false", [apiServer]);
+    site.inject(typo);
+    expect(kindsOf(site)).to.have.members([
+      `${scheduler} fault`,
+      `${apiServer} edit`,
+      `${kubeadmPaths.kubeletFlags} working-change`,
+    ]);
+    const plan = site.preview();
+    expect(plannedSteps(plan)[0]).to.include({ kind: "writeManifest", subject: `${scheduler}.yaml` });
+    expect(plannedSteps(plan).map(({ subject }) => subject)).to.include.members([
+      `${apiServer}.yaml`,
+      kubeadmPaths.kubeletFlags,
+    ]);
+    expect(renderFindings(findingsOf(plan)).join("\n")).to.match(
+      /^1 fault found \(live => declared\):.*scheduler.*\n1 edit of .*apiserver.*\n1 working change .*minutes old.*--repairs-only/s,
+    );
+    const { applied } = await site.settles();
+    expect(writesOf(applied.slice(0, 1))).to.deep.equal([`${node} ${scheduler}`]);
+    expect(textOf(site, kubeadmPaths.kubeletFlags)).to.contain("--v=2");
+  });
+
+  it("leaves edits and working changes alone with repairsOnly, and succeeds", async () => {
+    const site = await siteWithFiles();
+    site.inject(change(auditPolicy, "Metadata", "Request"), restart(apiServer), typo);
+    site.declare("--allow-privileged=true", "--allow-privileged=false", [apiServer]);
+    site.controlPlane = { ...site.controlPlane, repairsOnly: true };
+    const { applied, plan } = await site.settles();
+    expect(applied).to.have.lengthOf(1);
+    expect(plan.notes.filter(({ kind }) => kind === "difference-left")).to.have.lengthOf(2);
+    site.controlPlane = { ...site.controlPlane, repairsOnly: false };
+    expect(kindsOf(site)).to.have.members([`${apiServer} edit`, `${auditPolicy} working-change`]);
+  });
+
+  it("repairs only the faulty setting of a manifest [guard: repair-reverts-working-change]", async () => {
+    const site = await Site.adopted(1);
+    site.inject(hardened());
+    site.inject(edited(node, apiServer, "pki/apiserver.crt", "pki/apiserver.ctr"));
+    await repairs(site);
+    expect(site.live(node, apiServer)).to.contain("--allow-privileged=false").and.contain("pki/apiserver.crt");
+  });
+
+  it("repairs only the faulty setting of a file", async () => {
+    const site = await siteWithFiles();
+    site.inject(change(kubeletConfiguration, "cgroupDriver", "readOnlyPort: 0\ncgroupDriver"), restart("kubelet"));
+    site.inject(change(kubeletConfiguration, "maxPods: 110", "maxPods: -1"), restart("kubelet"));
+    await repairs(site);
+    expect(textOf(site, kubeletConfiguration)).to.contain("readOnlyPort: 0").and.contain("maxPods: 110");
+  });
+
+  it("restarts no working reader with a kept file that it has never loaded", async () => {
+    const site = await siteWithFiles();
+    site.inject(change(kubeletConfiguration, "110", "250"), restart("kubelet"));
+    site.inject(change(kubeletConfiguration, "250", "300"), {
+      kind: "file-removed",
+      node,
+      path: kubeadmPaths.kubeletFlags,
+    });
+    const { applied } = await site.up();
+    expect(applied.map(({ kind }) => kind)).to.deep.equal(["writeFile"]);
+  });
+
+  it("starts stopped readers with their live files", async () => {
+    const site = await siteWithFiles();
+    site.inject(change(kubeletConfiguration, "110", "250"), restart("kubelet"), hardened());
+    site.inject(stop("kubelet"), stop("containerd"));
+    await repairs(site);
+    expect(textOf(site, kubeletConfiguration)).to.contain("maxPods: 250");
+  });
+
+  it("reverts a change that turns out to stop its reader", async () => {
+    const site = await siteWithFiles();
+    site.inject(stop("kubelet"));
+    site.inject(change(kubeletConfiguration, "110", "-1"));
+    await site.settles();
+  });
+
+  it("gives a lost manifest the protection that its peers have", async () => {
+    const site = await Site.adopted(3);
+    site.onEach(hardened);
+    site.inject(removed(node, apiServer));
+    await repairs(site);
+    expect(site.live(node, apiServer)).to.contain("--allow-privileged=false");
+  });
+
+  it("regains quorum before it applies an edit of etcd", async () => {
+    const site = await Site.adopted(3);
+    site.inject(
+      ...["cp-1", "cp-2"].flatMap((name): Fault[] => [
+        stop("kubelet", name),
+        { kind: "member-fault", node: name, fault: { kind: "etcd-killed", node: name } },
+      ]),
+    );
+    site.declare("--snapshot-count=10000", "--snapshot-count=20000", ["etcd"]);
+    site.controlPlane = { ...site.controlPlane, repairsOnly: true };
+    await site.settles();
+    for (const name of site.nodes) expect(site.live(name, "etcd")).to.contain("--snapshot-count=10000");
+    site.controlPlane = { ...site.controlPlane, repairsOnly: false };
+    await site.settles();
+    for (const name of site.nodes) expect(site.live(name, "etcd")).to.contain("--snapshot-count=20000");
+  });
+
+  it("does not take an outdated checkout for an edit", async () => {
+    const site = await siteWithFiles();
+    const old = site.controlPlane;
+    site.controlPlane = mapStrings(old, (text) =>
+      text.replace("privileged=true", "privileged=false").replace("level: Metadata", "level: Request"),
+    ) as Site["controlPlane"];
+    await site.settles();
+    site.controlPlane = old;
+    site.inject(typo);
+    expect((await repairs(site)).plan.blockers).to.have.lengthOf(2);
+  });
+
+  it("suspects its own edit of a failure, and goes back from it without consent", async () => {
+    const site = await Site.adopted(1);
+    const old = site.controlPlane;
+    site.declare("pki/apiserver.crt", "pki/apiserver.ctr", [apiServer]);
+    site.declare("--allow-privileged=true", "--allow-privileged=false", [apiServer]);
+    const [suspect] = (await site.up()).plan.notes;
+    expect(suspect.cause).to.match(
+      /stopped working during this run; the first suspect is .*kube-apiserver.yaml on cp-0/,
+    );
+    site.controlPlane = old;
+    await site.settles();
+  });
+
+  it("repairs a ban on anonymous requests that the pod's own probe would fail with", async () => {
+    const site = await Site.adopted(1);
+    site.inject(edited(node, apiServer, "--allow-privileged=true", "--anonymous-auth=false"));
+    expect(kindsOf(site)).to.deep.equal([`${apiServer} fault`]);
+  });
+
+  it("keeps an edit in the project when a working change is adopted [guard: adopt-over-edit]", async () => {
+    const site = await Site.adopted(1);
+    site.inject(hardened());
+    site.declare("--leader-elect=true", "--leader-elect=false", [scheduler]);
+    const seen = [observeNode(site.world, node, site.controlPlane)];
+    const { adopted, kept } = updateDeclaration(site.controlPlane, seen, { ...site.recorded, backups: [] });
+    expect([adopted.map(({ pod }) => pod), kept.map(({ kind }) => kind)]).to.deep.equal([[apiServer], ["edited"]]);
+  });
+
+  it("recognizes an edit with a state that has no digests", async () => {
+    const site = new Site(1);
+    site.recorded = recordedState({ nodes: site.controlPlane.nodes });
+    site.declare("--allow-privileged=true", "--allow-privileged=false", [apiServer]);
+    expect(kindsOf(site)).to.deep.equal([`${apiServer} edit`]);
+  });
+});
