@@ -59,6 +59,7 @@ const typed: readonly Typed[] = [
     shows: /nothing was changed/,
   },
   { printed: "up --repairs-only", as: "up --repairs-only --stack prod --yes", shows: /nothing was changed/ },
+  { printed: "config set quorate:repairsOnly …", as: "config set quorate:repairsOnly false" },
   { printed: "up --yes", as: "up --stack prod --yes", shows: /nothing was changed/ },
   { printed: "stack export", by: "stack import --file Pulumi.yaml", shows: /"deployment"/ },
   { printed: "stack export --file prod.json" },

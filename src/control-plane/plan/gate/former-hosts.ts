@@ -64,7 +64,7 @@ function hazardOf(
 }
 
 /** Returns the names and addresses of the nodes that etcd does not list, and that are retired, unreachable or replaced. */
-export function findFormerHosts(
+function findFormerHosts(
   { etcd }: ControlPlaneDeclaration,
   assessment: EtcdAssessment | undefined,
   entries: KnownMembership["members"] = assessment?.quorum?.members,
