@@ -1,4 +1,4 @@
-// Decides which deleted files `quorate capture --update` removes from the declaration: those that the node has shown it does not need.
+// Decides which deleted files `quorate capture --update` removes from the declaration. The node must work without each file.
 
 import { posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";

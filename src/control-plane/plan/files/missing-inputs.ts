@@ -23,7 +23,7 @@ export function findMissingInputs(
   declared: NodeDeclaration,
   renewals: readonly NodeStep[] = [],
 ): readonly MissingInput[] {
-  // The probe looks for the inputs that the declaration names. The diagnostics have those that the live manifests name.
+  // The probe checks the declared input files. The diagnostics check the input files of the live manifests.
   const missing = [...(valueIn(node.residue) ?? []), ...(valueIn(node.clues?.files) ?? [])]
     .filter(({ kind }) => ["missing-input", "missing", "dangling"].includes(kind))
     .map(({ path }) => path);
