@@ -6,6 +6,8 @@ export interface CoreEntry {
   readonly file: string;
   /** Selects tests by their full title, among all cases of the file's matrices. Default: every test. */
   readonly only?: RegExp;
+  /** The later entries start without waiting for this one. None of them may open a kubeadm lab. */
+  readonly runsBeside?: true;
 }
 
 export const core: readonly CoreEntry[] = [
@@ -38,8 +40,8 @@ export const core: readonly CoreEntry[] = [
   { name: "a production cluster with a workload", file: "real/lab/lifelike-small.test.ts" },
   { name: "an unusual etcd layout", file: "real/lab/layouts.test.ts", only: /^the hard layout/ },
   { name: "the example programs", file: "stacks/examples.test.ts" },
+  { name: "the broken planners", file: "simulator/rehearsal/broken-planners.test.ts", runsBeside: true },
   { name: "the kubespray guards", file: "real/ansible/kubespray/guards.test.ts" },
-  { name: "the broken planners", file: "simulator/rehearsal/broken-planners.test.ts" },
   { name: "the installed package", file: "real/host/install.test.ts", only: /from the tarball, into a project/ },
   { name: "shellcheck of the templates", file: "real/host/shellcheck.test.ts" },
   { name: "shellcheck of a recovery", file: "real/host/recover-shellcheck.test.ts" },

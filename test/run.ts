@@ -109,10 +109,14 @@ async function* runSelected({ entries, files }: ReturnType<typeof select>, optio
   // Build once here, because many tests start the compiled CLI in parallel.
   const built = spawnSync(process.execPath, [join(root, "bin/build.js"), "--if-changed"], { stdio: "inherit" });
   if (built.status !== 0) throw new UsageError("could not build dist/");
+  const running: Promise<readonly FileResult[]>[] = [];
   for (const entry of entries) {
-    if (stopped.aborted) return;
-    yield runCoreEntry(entry, Boolean(process.env.CI), { signal: stopped });
+    if (stopped.aborted) break;
+    const run = runCoreEntry(entry, Boolean(process.env.CI), { signal: stopped });
+    if (entry.runsBeside) running.push(run);
+    else yield run;
   }
+  yield* running;
   const { batches, signal } = schedule(files, options, stopped);
   for (const batch of batches) {
     if (signal.aborted) return;
