@@ -88,10 +88,10 @@ function withOutlook(repairs: Plan, whole: Plan): Plan {
   };
 }
 
-/** The plan has compared each kept manifest with itself. It must show the difference from the declaration. */
+/** The plan has compared each kept manifest with itself, or with its partial repair. It must show the difference from the declaration. */
 function report(plan: Plan, verdicts: readonly Verdict[], kept: readonly Verdict[], left: readonly Verdict[]): Plan {
-  const replaced = kept.filter((own) => own.difference.part === "manifest");
   const partial = verdicts.filter((own) => own.repair !== undefined && !kept.includes(own));
+  const replaced = [...kept, ...partial].filter((own) => own.difference.part === "manifest");
   const isAmong = (some: readonly Verdict[], drift: Drift): boolean => some.some((own) => isDriftOf(own, drift));
   const real = replaced.flatMap((own) => own.difference.at.drifts.filter((drift) => isDriftOf(own, drift)));
   const drifts = [...plan.drifts.filter((drift) => !isAmong(replaced, drift)), ...real];
