@@ -11,7 +11,7 @@ import type { ResourceState } from "../engine/resource-state";
 import { parseUrn } from "../engine/urn";
 import type { AccessDeclaration } from "../nodes/declaration";
 import { controlPlanePodPath, type PlanSecrets, planSecrets } from "../runs/record/plan-secrets";
-import { recordedState, storedSnapshotsOf } from "../runs/state/etcd-history";
+import { declaredNodes, recordedState, storedSnapshotsOf } from "../runs/state/etcd-history";
 import { podControlPlane } from "../runs/state/pod-control-plane";
 import { hasSecretAt, maskSecrets, unwrapProperties } from "../runs/state/property-value";
 import { maskSecretProperties } from "../runs/state/verbose-secrets";
@@ -24,6 +24,8 @@ export interface RecordedControlPlane {
   mask(text: string): string;
   /** Returns what the state remembers from earlier runs, together with the snapshots that are currently stored. */
   history(): History;
+  /** Returns the nodes as the last update declared them, with their secrets. */
+  lastDeclared(): JsonObject;
 }
 
 /**
@@ -58,15 +60,17 @@ export function controlPlaneOfResource(state: ResourceState, project: Project): 
     access: resolveAccessPaths(node.access, project.programDirectory),
   }));
   const podPath = isSinglePod ? () => "pod" : controlPlanePodPath;
+  const outputs = () => renderWireValue(state.outputs, { keepSecrets: false }) as JsonObject;
   return {
     controlPlane: { ...declared, nodes },
     // Treat all environment variables as secret: an older manifest may contain secrets that the current declaration does not.
     secrets: planSecrets(podPath, (path) => hasSecretAt(inputs, path) || /\.env\[\d+\]/.test(path)),
     mask: (text) => maskSecrets(text, inputs),
     history: () => {
-      const recorded = recordedState(renderWireValue(state.outputs, { keepSecrets: false }) as JsonObject);
+      const recorded = recordedState(outputs());
       return { ...recorded, ...storedSnapshotsOf(declared, recorded) };
     },
+    lastDeclared: () => declaredNodes(outputs()),
   };
 }
 

@@ -1,5 +1,6 @@
 // Decides which owners and modes `quorate capture --update` adopts. A permission that a file has gained stays drift.
 
+import { objectAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import type { DeclaredFiles, FileDeclaration } from "../../nodes/files/declaration";
 import { describeFileDrift } from "../../nodes/files/drift";
@@ -12,10 +13,11 @@ import { findIdleReader } from "../../nodes/plan/failing-readers";
 import { diffFiles, entryFor } from "../../nodes/plan/file-drift";
 import { podName } from "../../nodes/pod";
 import { runsPods } from "../plan/files/components";
+import { type CaptureHistory, hasEditedAttributes } from "./edits";
 import { hasUnappliedEdit, type KeptFile, type NodeUpdate, type Objection } from "./node-files";
 
 /** Returns `updated` with the live owners and modes, and the differences that remain. */
-export function adoptAttributes(update: NodeUpdate, updated: DeclaredFiles) {
+export function adoptAttributes(update: NodeUpdate, updated: DeclaredFiles, { lastDeclared = {} }: CaptureHistory) {
   const { node, declared, origin } = update;
   const files = { ...updated };
   const kept: KeptFile[] = [];
@@ -27,7 +29,9 @@ export function adoptAttributes(update: NodeUpdate, updated: DeclaredFiles) {
     const owner = file.owner && live.owner;
     const mode = file.mode && live.mode && tightened(file.mode, live.mode, owner !== file.owner);
     if (owner === file.owner && mode === file.mode) continue;
-    const isEdited = old && origin?.isEntryEdited(node.node, entryPath) && hasUnappliedEdit(update, entryPath, old);
+    const isEdited =
+      hasEditedAttributes(objectAt(lastDeclared, node.node, "files", entryPath), file, live, entryPath !== path) ||
+      (old && origin?.isEntryEdited(node.node, entryPath) && hasUnappliedEdit(update, entryPath, old));
     const objection: Objection | undefined = isEdited
       ? { kind: "edited", reason: "its declaration has an edit that is not applied yet" }
       : objectToAccess(node, file, { ...live, ...knownFields({ mode }) });
@@ -87,9 +91,10 @@ function userOf(node: ObservedNode, reader: string): string | undefined {
   if (runsPods(reader)) return "root";
   const pod = livePods(node).find((candidate) => podName(candidate) === reader);
   if (pod !== undefined) return /"(runAsUser|runAsNonRoot|drop)":/.test(JSON.stringify(pod)) ? undefined : "root";
-  const texts = (valueIn(node.files)?.files ?? []).filter(({ text }) => text !== undefined);
-  const units = texts.filter(({ path }) => path.endsWith(`/${reader}.service`));
-  const dropIns = texts.filter(({ path }) => path.includes(`/${reader}.service.d/`));
+  const files = (valueIn(node.files)?.files ?? []).filter(({ state }) => state !== "missing");
+  const units = files.filter(({ path }) => path.endsWith(`/${reader}.service`));
+  const dropIns = files.filter(({ path }) => path.includes(`/${reader}.service.d/`));
+  if ([...units, ...dropIns].some(({ text }) => text === undefined)) return undefined;
   const users = [...units, ...dropIns].flatMap((file) => [
     ...settingsIn(file).matchAll(/^[ \t]*User[ \t]*=[ \t]*(\S+)/gm),
   ]);

@@ -33,8 +33,8 @@ export function objectToUpdate(facts: KeyFacts, node: string, path: string): str
     if (entry.authority !== undefined && !seen.authorities.some((ca) => ca.path === entry.authority))
       return `its CA ${entry.authority} is missing or damaged`;
     // A certificate may lose a name that no client uses.
-    const used = hostsLeadingTo(facts, node).filter((host) => checkNames(entry.names ?? [], [host]) === undefined);
-    const needed = { ...entry, names: used.map(altNameOf) };
+    const used = hostsLeadingTo(facts, node)?.filter((host) => checkNames(entry.names ?? [], [host]) === undefined);
+    const needed = used === undefined ? entry : { ...entry, names: used.map(altNameOf) };
     const fault = issuedFault(path, needed, issuedFactsOf(controlPlane, node, seen));
     // The owner may have changed the endpoint or renamed the node.
     const isDamage = fault !== undefined && !["kubeconfig-wrong-server", "wrong-subject"].includes(fault.kind);

@@ -34,12 +34,13 @@ import { isPodStable } from "../../nodes/plan/pod-stability";
 import { controlPlaneComponents, podName } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { adoptLiveChanges } from "../plan/changes/adopt";
-import { isPodEdited } from "../plan/changes/applied-pods";
 import { findLiveChanges } from "../plan/changes/outdated";
 import type { History } from "../plan/history";
 import { guardEtcd, noHistory } from "../plan/propose/etcd";
+import { type CaptureHistory, objectToPodEdit } from "./edits";
 import { type FilesUpdate, updateFiles } from "./files";
 import { findNodeProblem } from "./health";
+import { whyEndpointIsUnchecked } from "./hosts";
 import type { FileOrigin } from "./node-files";
 
 /** A manifest that replaces the declared one. */
@@ -58,7 +59,7 @@ export interface KeptDeclaration {
   /** Absent if this applies to all pods of the node. */
   readonly pod?: string;
   /** `unobserved` and `unproven` may be transient. */
-  readonly kind: "unobserved" | "faulty" | "unproven" | "edited";
+  readonly kind: "unobserved" | "faulty" | "unproven" | "edited" | "conflict";
   readonly reason: string;
 }
 
@@ -77,7 +78,7 @@ type Reason = Pick<KeptDeclaration, "kind" | "reason">;
 export function updateDeclaration(
   declared: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
-  history: History = noHistory,
+  history: CaptureHistory = noHistory,
   origin?: FileOrigin,
 ): DeclarationUpdate {
   const adopted: AdoptedPod[] = [];
@@ -106,7 +107,7 @@ export function updateDeclaration(
       const changes = podChanges(live, wanted);
       if (changes.length === 0) continue;
       const objection =
-        editObjection(observed, pod, live, wanted, history) ??
+        objectToPodEdit(observed, pod, live, wanted, history) ??
         podObjection(observed, pod, file, live, declared.containerStartTimeoutSeconds) ??
         (pod === etcdPod ? memberObjection(declared, observations, history, node, live) : undefined);
       if (objection === undefined) adopted.push({ node, pod, manifest: alignPod(live, wanted), changes });
@@ -184,8 +185,15 @@ function removalObjection(
   if (renamed !== undefined) return lost(`${renamed.fileName} defines the Pod`);
   if (containersOf(node, pod)?.some(({ state }) => state === "running") ?? true)
     return { kind: "unproven", reason: "its manifest is missing, but the pod may still be running" };
-  const api = valueIn(node.api);
-  if (api !== undefined && "skipped" in api) return lost(`the endpoint cannot be checked: ${api.skipped}`);
+  const unchecked = whyEndpointIsUnchecked(node);
+  if (unchecked !== undefined) return lost(unchecked);
+  // The peers of a load balancer answer for the endpoint, and hide its loss.
+  const peer = Object.keys(declared.nodes).find((name) => {
+    const other = observedNode(observations, name);
+    const isGone = other?.manifests.kind === "seen" && manifestOf(other, pod) === undefined;
+    return declared.nodes[name]?.staticPods[pod] !== undefined && !isGone;
+  });
+  if (peer !== undefined) return lost(`${peer} may still have the pod`);
   // The pod may have been a load balancer, so the node must pass the same checks as for a hosts file.
   const findMemberProblem = () => memberObjection(declared, observations, history, node.node)?.reason;
   const nodes = { ...declared.nodes, ...(own && { [node.node]: { ...own, staticPods: others } }) };
@@ -198,20 +206,6 @@ function whyUnobserved(observations: readonly NodeObservation[], name: string): 
   if (observation === undefined) return "the node was not observed";
   if (observation.kind === "unreachable") return `the node is unreachable: ${observation.message}`;
   return `its manifests could not be read: ${observation.manifests.kind === "unknown" ? observation.manifests.reason : ""}`;
-}
-
-/** Keeps an edit in the project. One that `up` has taken back may be given up. */
-// guard: adopt-over-edit
-function editObjection(
-  node: ObservedNode,
-  pod: string,
-  live: JsonObject,
-  wanted: JsonObject,
-  { lastApplied }: History,
-): Reason | undefined {
-  const wasTakenBack = valueIn(node.files)?.records?.some(({ manifests }) => manifests?.[pod] !== undefined);
-  if (wasTakenBack || !isPodEdited(lastApplied?.[node.node]?.[pod], live, wanted)) return undefined;
-  return { kind: "edited", reason: "its manifest in the project has an edit that `up` has not applied yet" };
 }
 
 /** Returns why a live manifest is not proven to work, or undefined if it is. */

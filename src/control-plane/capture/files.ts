@@ -20,11 +20,11 @@ import { declareCredentials } from "../discover/credentials";
 import { discoverFiles } from "../discover/files";
 import { moveOf } from "../plan/certificates/names";
 import { compare } from "../plan/changes/guard";
-import type { History } from "../plan/history";
 import type { KeyFacts } from "../plan/keys/sources";
 import { adoptAttributes } from "./attributes";
 import { objectToUpdate, rotatedOnPeers } from "./credentials";
 import { adoptDeletions } from "./deletions";
+import type { CaptureHistory } from "./edits";
 import { asUnverified, objectToEncryption } from "./encryption";
 import {
   type FileOrigin,
@@ -60,7 +60,7 @@ export interface AdoptedFile {
 export function updateFiles(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
-  history: History,
+  history: CaptureHistory,
   findProblem: (node: ObservedNode, file?: FileDeclaration) => string | undefined,
   origin?: FileOrigin,
   nodes = controlPlane.nodes,
@@ -94,7 +94,7 @@ export function updateFiles(
       const credentials = updateCredentials({ controlPlane, observations, history }, live);
       const all = { ...contents.files, ...credentials.files };
       const rest = adoptDeletions(live, all, nodes[name]?.staticPods ?? {}, [...contents.kept, ...credentials.kept]);
-      const attributes = adoptAttributes(live, rest.files);
+      const attributes = adoptAttributes(live, rest.files, history);
       if (Object.keys(all).length > 0) files[name] = attributes.files;
       kept.push(...rest.kept, ...attributes.kept.filter(({ path }) => !rest.kept.some((file) => file.path === path)));
     }

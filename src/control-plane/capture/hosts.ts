@@ -26,8 +26,11 @@ export function needsHostsEntry({ etcd }: ControlPlaneDeclaration, node: Observe
   return name === "localhost" || ([...hostsUsedOn(node), ...members].includes(name) && resolved.length === 0);
 }
 
-/** Returns the hosts under which clients may reach a node's servers. */
-export function hostsLeadingTo({ controlPlane, observations }: KeyFacts, name: string): readonly string[] {
+/** Returns the hosts under which clients may reach a node's servers, or undefined if the settings of a node are unknown. */
+export function hostsLeadingTo({ controlPlane, observations }: KeyFacts, name: string): readonly string[] | undefined {
+  const isKnown = (node: ObservedNode | undefined): boolean =>
+    node !== undefined && [node.manifests, node.files, node.certificates].every((part) => part?.kind !== "unknown");
+  if (!Object.keys(controlPlane.nodes).every((node) => isKnown(observedNode(observations, node)))) return undefined;
   const live = withLivePods(controlPlane, observations);
   const { certificates, etcd } = controlPlane;
   const members = { ...etcd?.retired, ...etcd?.members };
@@ -47,6 +50,11 @@ export function hostsLeadingTo({ controlPlane, observations }: KeyFacts, name: s
     ...(certificates?.names ?? []),
     ...(certificates?.nodeNames[name] ?? []),
   ];
+}
+
+export function whyEndpointIsUnchecked(node: ObservedNode): string | undefined {
+  const api = valueIn(node.api);
+  return api !== undefined && "skipped" in api ? `the endpoint cannot be checked: ${api.skipped}` : undefined;
 }
 
 /** Returns why the node's clients are not known to reach the control plane endpoint. A node without an API server is not checked. */

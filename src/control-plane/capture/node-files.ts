@@ -20,7 +20,7 @@ import { entryPath, liveDigest } from "../plan/changes/applied-files";
 import { appliedFile, describeDamage, findUpgrades } from "../plan/changes/file-changes";
 import { apiServer, isWrittenByKubeadm, withVersions } from "../plan/changes/file-versions";
 import type { Comparison } from "../plan/changes/live-changes";
-import { needsHostsEntry } from "./hosts";
+import { needsHostsEntry, whyEndpointIsUnchecked } from "./hosts";
 
 export interface KeptFile {
   readonly node: string;
@@ -199,6 +199,8 @@ function proofObjection(
     .find(([name]) => needsHostsEntry(comparison.controlPlane, node, name));
   if (lost !== undefined)
     return { kind: "faulty", reason: `it has lost the entry for ${lost[0]}, which the node uses` };
+  const unchecked = old?.kind === "shared" && drift !== undefined ? whyEndpointIsUnchecked(node) : undefined;
+  if (unchecked !== undefined) return { kind: "faulty", reason: unchecked };
   const damage = "content" in live && live.content?.trim() ? describeDamage(node, path) : undefined;
   if (damage !== undefined) return { kind: "faulty", reason: damage };
   const idle = findIdleReader(node, live);

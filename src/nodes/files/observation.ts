@@ -22,7 +22,9 @@ const observedFileSchema = z.object({
   changedAtSeconds: seconds.optional(),
   modifiedAtSeconds: seconds
     .optional()
-    .describe("Only after a search. The time of the content, or for a missing file that of the nearest directory."),
+    .describe(
+      "When the content was modified. For a missing file, the nearest directory's time. Only a search reports it.",
+    ),
   sha256: z.string().optional().describe("Of the bytes. Absent for a program."),
   checksum: z
     .string()

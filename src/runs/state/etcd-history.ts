@@ -26,7 +26,7 @@ export function recordedState(outputs: JsonObject): RecordedState {
 }
 
 /** Returns the nodes of a ControlPlane, or the one node of a StaticPod. */
-function declaredNodes(outputs: JsonObject): JsonObject {
+export function declaredNodes(outputs: JsonObject): JsonObject {
   const [node, name] = [textAt(outputs, "node"), textAt(outputs, "pod", "metadata", "name")];
   return node && name ? { [node]: { staticPods: { [name]: objectAt(outputs, "pod") } } } : objectAt(outputs, "nodes");
 }

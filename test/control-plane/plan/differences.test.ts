@@ -253,6 +253,31 @@ describe("the differences from the declaration", function () {
     expect([adopted.map(({ pod }) => pod), kept.map(({ kind }) => kind)]).to.deep.equal([[apiServer], ["edited"]]);
   });
 
+  it("refuses to adopt a working change over an edit of the same manifest, but not after an earlier capture", async () => {
+    const site = await Site.adopted(1);
+    const history = { ...site.recorded, backups: [], lastDeclared: site.controlPlane.nodes };
+    const capture = (known = history) =>
+      updateDeclaration(site.controlPlane, [observeNode(site.world, node, site.controlPlane)], known);
+    site.inject(hardened());
+    site.controlPlane = capture().declaration;
+    site.inject(edited(node, apiServer, "NodeRestriction", "NodeRestriction,AlwaysPullImages"));
+    expect([capture().adopted.length, capture().kept]).to.deep.equal([1, []]);
+    site.declare("Node,RBAC", "Node,RBAC,Webhook", [apiServer]);
+    for (const { adopted, kept } of [capture(), capture({ ...history, lastDeclared: {} })])
+      expect([adopted, kept.map(({ kind }) => kind)]).to.deep.equal([[], ["conflict"]]);
+  });
+
+  it("shows all differences of a manifest that it repairs in part", async () => {
+    const site = await Site.adopted(1);
+    site.inject(hardened(), edited(node, apiServer, "apiserver.crt", "apiserver.ctr"));
+    const { drifts, notes } = site.preview();
+    expect(notes.map(({ kind }) => kind)).to.include("repair-keeps-changes");
+    expect(drifts.flatMap(({ changes = [] }) => changes.map(({ flag }) => flag))).to.have.members([
+      "--allow-privileged",
+      "--tls-cert-file",
+    ]);
+  });
+
   it("recognizes an edit with a state that has no digests", async () => {
     const site = new Site(1);
     site.recorded = recordedState({ nodes: site.controlPlane.nodes });

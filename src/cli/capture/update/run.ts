@@ -170,7 +170,8 @@ async function compare(
     stack: stack.name,
   });
   const newIds = adoption.accepted.map(({ id }) => id).filter((id) => !controlPlane.accept?.includes(id));
-  const update = updateDeclaration(controlPlane, observations, adoption.history, stored?.origin);
+  const known = { ...adoption.history, lastDeclared: declared.lastDeclared() };
+  const update = updateDeclaration(controlPlane, observations, known, stored?.origin);
   const tree = await stored?.plan(controlPlane, update.nodeFiles.files);
   // A program need not list versions: the state records them at each `up`.
   const inProgram = listAdoptedFiles(controlPlane, update.nodeFiles.files).filter(

@@ -71,6 +71,7 @@ const nextSteps = {
   unobserved: "run this command again when the node can be observed",
   unproven: advice`if the pod is still starting, retry in a minute; otherwise run ${quorate("preview")} to see the repair`,
   edited: advice`run ${quorate("up")} to apply the edit`,
+  conflict: advice`to keep both, undo your edit in the project, run this command again, and repeat the edit; otherwise run ${quorate("preview")}`,
 } as const;
 
 /** Returns one finding for each pod or node whose live changes were not written into the declaration. */
@@ -89,7 +90,7 @@ const fileSteps: Readonly<Record<KeptFile["kind"], Advice>> = {
   unhealthy: "run this command again when the node is healthy",
   unloaded: advice`if the change is intended, restart that program and run this command again; otherwise run ${quorate("preview")}`,
   edited: nextSteps.edited,
-  conflict: advice`to keep both, undo your edit in the project, run this command again, and repeat the edit; otherwise run ${quorate("preview")}`,
+  conflict: nextSteps.conflict,
 };
 
 export function keptFileFindings(kept: readonly KeptFile[]): readonly Finding[] {

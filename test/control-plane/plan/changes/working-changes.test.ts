@@ -145,6 +145,22 @@ describe("`capture --update` beside unrelated faults", () => {
       expectWording(result.reasons);
     });
 
+    it("keeps the edited mode of a program", () => {
+      const lastDeclared = structuredClone(site.controlPlane.nodes);
+      own().files[program].mode = "0775";
+      expect(capture({}, { lastDeclared }).files[program].mode).to.equal("0775");
+    });
+
+    it("does not take an unread drop-in for one that names no user", () => {
+      add("/etc/systemd/system/haproxy.service", "[Service]\n");
+      add("/etc/lb.yml", "name: a\n", { services: ["haproxy"], owner: "root:root", mode: "0644" });
+      site.inject(chmod("/etc/lb.yml", "0600"));
+      expect(capture().files["/etc/lb.yml"].mode).to.equal("0600");
+      const { files } = structuredClone(observeNode(site.world, node, site.controlPlane));
+      files.value.files.push({ path: "/etc/systemd/system/haproxy.service.d/user.conf", state: "unknown" });
+      expect(capture({ files }).files["/etc/lb.yml"].mode).to.equal("0644");
+    });
+
     it("keeps a mode that was edited in the project", () => {
       own().files[config].mode = "0664";
       const origin = {
@@ -220,6 +236,7 @@ describe("`capture --update` beside unrelated faults", () => {
       site.inject(write("/etc/hosts", "192.0.2.9 api\n"));
       expect(expectAdopted(capture(endpoint("answered")))["/etc/hosts"].entries).to.deep.equal({ api: ["192.0.2.9"] });
       expectKept("/etc/hosts", capture(endpoint("timed-out")));
+      expect(capture({ api: seen({ skipped: "no curl" }) }).left).to.deep.equal(["/etc/hosts"]);
     });
 
     it("keeps a name in use, unless DNS has it", () => {
@@ -239,6 +256,11 @@ describe("`capture --update` beside unrelated faults", () => {
       const result = capture(endpoint("answered"));
       expect(result.staticPods).not.to.have.property("agent");
       expect(expectAdopted(result)).not.to.have.property("/etc/agent.yaml");
+    });
+
+    it("keeps a pod that a peer may still run", () => {
+      site.controlPlane.nodes["cp-2"].staticPods.agent = own().staticPods.agent;
+      expect(capture(endpoint("answered")).staticPods).to.have.property("agent");
     });
 
     it("keeps a component, a new pod, and a pod whose loss breaks the endpoint [guard: adopt-lost-pod]", () => {
