@@ -1,9 +1,9 @@
 // Detects a health probe that targets the wrong endpoint, which makes the kubelet keep restarting a working container.
 
 import { isIP } from "node:net";
-import { integerAt, objectsAt, textAt } from "../../core/json";
+import { integerAt, type JsonObject, objectsAt, textAt } from "../../core/json";
 import { includesHost } from "../../core/url";
-import { containersIn, probeKinds } from "../../nodes/pod";
+import { containerFlag, containersIn, probeKinds } from "../../nodes/pod";
 import type { Cause } from "../cause";
 import type { PodFacts } from "../node-facts";
 
@@ -64,8 +64,22 @@ export const probeElsewhere: Cause = {
     }),
 };
 
+/** Checks whether a probe of etcd or a Kubernetes server asks at a port or address where the server does not listen. */
+export function missesItsServer(name: string, pod: JsonObject): boolean {
+  if (usualPorts[name] === undefined && name !== "etcd") return false;
+  const server = { name, pod, flag: (flag: string) => containerFlag(pod, `--${flag}`) };
+  const [ports, bound = "::"] = [portsOf(server), server.flag("bind-address")];
+  return probesOf(server).some(
+    ({ port, host }) =>
+      (ports.length > 0 && port !== undefined && !ports.includes(port)) ||
+      (isIP(host ?? "") !== 0 && !includesHost(["0.0.0.0", "::", host ?? ""], bound)),
+  );
+}
+
+type Server = Pick<PodFacts, "name" | "pod" | "flag">;
+
 /** Returns the HTTP probes of the server's container, ignoring sidecars. */
-function probesOf({ name, pod }: PodFacts) {
+function probesOf({ name, pod }: Server) {
   const all = containersIn(pod);
   const own = all.find((container) => container.name === name) ?? all[0];
   return (own === undefined ? [] : [own]).flatMap((container) =>
@@ -92,7 +106,7 @@ function probesOf({ name, pod }: PodFacts) {
   );
 }
 
-function portsOf(pod: PodFacts): readonly number[] {
+function portsOf(pod: Server): readonly number[] {
   const own = pod.flag("secure-port") ?? usualPorts[pod.name];
   const urls = ["listen-metrics-urls", "listen-client-urls"].flatMap((flag) => pod.flag(flag)?.split(",") ?? []);
   const ports = urls.flatMap((url) => /:(\d+)\/?$/.exec(url)?.[1] ?? []);

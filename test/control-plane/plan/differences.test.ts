@@ -238,10 +238,19 @@ describe("the differences from the declaration", function () {
     await site.settles();
   });
 
-  it("repairs a ban on anonymous requests that the pod's own probe would fail with", async () => {
-    const site = await Site.adopted(1);
-    site.inject(edited(node, apiServer, "--allow-privileged=true", "--anonymous-auth=false"));
-    expect(kindsOf(site)).to.deep.equal([`${apiServer} fault`]);
+  it("repairs a setting that the pod's own probe would fail with", async () => {
+    for (const [flag, kind] of [
+      ["--anonymous-auth=false", "fault"],
+      ["--secure-port=7443", "fault"],
+      ["--bind-address=192.0.2.77", "fault"],
+      ["--bind-address=0.0.0.0", "working-change"],
+    ]) {
+      const site = await Site.adopted(1);
+      site.inject(
+        edited(node, apiServer, flag.includes("port") ? "--secure-port=6443" : "--allow-privileged=true", flag),
+      );
+      expect(kindsOf(site), flag).to.deep.equal([`${apiServer} ${kind}`]);
+    }
   });
 
   it("keeps an edit in the project when a working change is adopted [guard: adopt-over-edit]", async () => {

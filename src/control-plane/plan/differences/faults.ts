@@ -7,6 +7,7 @@
 //   the reader fails, and several are at stake        only the ordinary settings
 //   the reader is stopped, or fails for other reasons nothing
 
+import { missesItsServer } from "../../../causes/pods/probe-elsewhere";
 import { objectAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { hostOfUrl } from "../../../core/url";
@@ -18,8 +19,8 @@ import { containersOf, type NodeObservation } from "../../../nodes/observation";
 import { containersIn } from "../../../nodes/pod";
 import { moveOf } from "../certificates/names";
 import { mainContainer, manifestPod } from "../changes/live-pod";
-import { declaredAt, openRecords } from "../files/changes";
-import { type FileNode, isPod, isWorking, memberOf, runsPods } from "../files/components";
+import { declaredAt } from "../files/changes";
+import { type FileNode, isPod, isWorking, memberOf, openRecords, runsPods } from "../files/components";
 import type { Difference } from "./difference";
 import { type Failures, findFailures, names } from "./failures";
 import { type Stake, settingName, valuesOf } from "./stakes";
@@ -132,7 +133,7 @@ function isFatal(change: PropertyChange, { at, part, subject, readers }: Differe
     );
     return isOfNode || String(change.observed ?? "") === "";
   }
-  if (isMembershipChange(change) || (part === "manifest" && rejectsOwnProbe(change, at, subject))) return true;
+  if (isMembershipChange(change) || (part === "manifest" && failsOwnProbe(change, at, subject))) return true;
   const member = memberOf(at) ?? "etcd";
   if (!readers.includes(member)) return false;
   const name = settingName(change).replace(/^(service-environment-)?etcd-/, "");
@@ -140,10 +141,14 @@ function isFatal(change: PropertyChange, { at, part, subject, readers }: Differe
   return isOfData || (identityFlags.some((flag) => flag === name) && !isWorking(at, member));
 }
 
-/** The kubelet's HTTP probes are anonymous, and it ends a container whose liveness probe keeps failing. */
-function rejectsOwnProbe(change: PropertyChange, { node }: FileNode, pod: string): boolean {
+const listenerFlags: readonly unknown[] = ["--secure-port", "--bind-address", "--listen-metrics-urls"];
+
+/** The kubelet ends a container whose liveness probe keeps failing, although it may work until then. HTTP probes are anonymous. */
+function failsOwnProbe(change: PropertyChange, { node }: FileNode, pod: string): boolean {
+  const live = manifestPod(node, pod) ?? {};
+  if (listenerFlags.includes(change.flag)) return missesItsServer(pod, live);
   if (change.flag !== "--anonymous-auth" || valuesOf(change)[0] !== "false") return false;
-  const request = objectAt(mainContainer(manifestPod(node, pod) ?? {}, pod), "livenessProbe", "httpGet");
+  const request = objectAt(mainContainer(live, pod), "livenessProbe", "httpGet");
   return request.path !== undefined && request.httpHeaders === undefined;
 }
 
