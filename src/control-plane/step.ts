@@ -21,6 +21,7 @@ import { type NodeChangeStep, type NodeEffect, type NodeStep, type NodeWaitStep,
 import type { CollectArchivedManifestStep } from "../nodes/steps/collect-archived-manifest";
 import type { CopyAuthoritiesStep } from "../nodes/steps/copy-authorities";
 import type { DeliverPkiStep } from "../nodes/steps/deliver-pki";
+import { pathsOf } from "../nodes/steps/set-file-attributes";
 import type { WriteFileStep } from "../nodes/steps/write-file";
 import type { SectionName } from "./sections";
 
@@ -96,6 +97,11 @@ export function rejectForecast(step: ChangeStep | DeliverStep): void {
 /** Checks whether the step changes a file other than a manifest. */
 export function isFileChange({ kind }: Step): boolean {
   return kind === "writeFile" || kind === "archiveFile" || kind === "setFileAttributes";
+}
+
+export function changedPaths(step: Step): readonly string[] {
+  if (step.kind === "setFileAttributes") return pathsOf(step);
+  return "path" in step ? [step.path] : [];
 }
 
 /** Checks whether the step puts back a file whose new content has failed. */

@@ -152,6 +152,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
     message: z.string(),
     replaced: replacedSchema.optional(),
     changedFile: changedFileSchema.optional(),
+    otherFiles: z.array(changedFileSchema).readonly().optional().describe("Set if the step changed several files."),
     changed: z.array(z.string()).readonly().optional().describe("The BOSH instances that the step changed."),
   }),
   z.object({

@@ -3,7 +3,7 @@
 import { advice, inProject, quorate } from "../../core/advice";
 import { type Finding, note } from "../../core/finding";
 import type { Drift, Plan } from "../control-plane-plan";
-import { type ChangeStep, isFileChange, isTakeBack, subjectOf } from "../step";
+import { type ChangeStep, changedPaths, isFileChange, isTakeBack } from "../step";
 
 /** Returns what does not work, according to the drift. */
 function failureOf(drift: Drift): string | undefined {
@@ -33,10 +33,11 @@ export function suspectLastChange(first: Plan, last: Plan, applied: readonly Cha
   const writes = applied.filter((step) => step.kind === "writeManifest" || isFileChange(step));
   const step = writes.findLast(({ node }) => node === drift?.node) ?? writes.at(-1);
   if (drift === undefined || step === undefined || isTakeBack(step)) return [];
-  const file = step.kind === "writeManifest" ? `${step.manifestDirectory}/${step.fileName}` : subjectOf(step);
+  const file =
+    step.kind === "writeManifest" ? `${step.manifestDirectory}/${step.fileName}` : changedPaths(step).join(", ");
   const cause = `${failureOf(drift)} stopped working during this run; the first suspect is its own change to ${file} on ${step.node}`;
   const nextStep = inProject(
-    advice`to take back only that file, pass this run's ID from ${quorate("history")} and \`--file ${file}\` to ${quorate("undo")}`,
+    advice`to take back only that file, pass this run's ID from ${quorate("history")} and \`--file ${file.replaceAll(", ", " --file ")}\` to ${quorate("undo")}`,
   );
   return [note("own-change-suspected", drift.node, cause, { path: file, nextStep })];
 }

@@ -18,7 +18,7 @@ import {
 } from "../../nodes/observation";
 import type { Drift, Plan } from "../control-plane-plan";
 import { findDisposableFile } from "../plan/causes/kubelet-repairs";
-import { isAboutPod, isWait, type Step } from "../step";
+import { changedPaths, isAboutPod, isWait, type Step } from "../step";
 
 export const runUp = advice`run ${commandFor({ kind: "up" })}`;
 
@@ -52,7 +52,7 @@ export function isRepaired(cause: Finding, { drifts, steps }: Plan, node: Observ
   if (code === "port-taken" && steps.some(endsOldPod)) return true;
   // A drift alone is no repair: its steps may be held back.
   if (steps.length > 0 && own.some(({ kind }) => kind === driftsOfCauses[code])) return true;
-  const changed = steps.flatMap((step) => (step.node === where && "path" in step ? [step.path] : []));
+  const changed = steps.filter((step) => step.node === where).flatMap(changedPaths);
   const written = own.filter(isFileDrift).filter((drift) => changed.includes(drift.path));
   return changed.includes(findDisposableFile(node, cause)?.path ?? "") || isRepairedByFile(cause, written);
 }

@@ -18,6 +18,7 @@ import { intendedPod, type ObservedNode, type ServiceObservation, valueIn } from
 import { containerFlag, containersIn } from "../pod";
 import type { NodeStep } from "../steps";
 import { podWait } from "../steps/wait-for-pod";
+import type { WriteManifestStep } from "../steps/write-manifest";
 import { declaredPodIn, declaredPods, effectiveServiceState, manifestOf } from "./drift";
 import { isBlockedByOldPod } from "./kept-pod";
 import { assessPodHealth, readinessProbes } from "./pod-health";
@@ -120,20 +121,35 @@ function planFile(
   }
   if (drift.kind !== "manifest-owner" && !isManifestDrift(drift)) return [];
   const { pod } = drift;
-  const target = { node: node.node, pod, fileName: manifestFileName(pod), manifestDirectory };
   if (drift.kind === "manifest-owner") {
     if (written.has(pod)) return [];
+    const target = { node: node.node, pod, fileName: manifestFileName(pod), manifestDirectory };
     const reason = `the manifest of ${pod} is owned by ${drift.observed}`;
     return [{ kind: "setManifestOwner", ...target, owner: drift.desired, reason }];
   }
   const wanted = declared.staticPods[pod];
   if (wanted === undefined || (isEtcdPod(wanted) && !limits.canWriteEtcd)) return [];
   written.add(pod);
-  const manifest = manifestToWrite(wanted, node);
-  const mode = manifestOf(node, pod)?.mode ?? kubeadmManifestMode;
-  const attributes = { owner: declared.manifestOwner, mode, reason: describeManifestDrift(drift) };
+  const step = manifestWrite(controlPlane, declared, node, pod, manifestToWrite(wanted, node));
   const missing = drift.kind === "manifest-missing" && { isMissing: true };
-  return [{ kind: "writeManifest", ...target, archiveDirectory, manifest, ...attributes, ...missing }];
+  return [{ ...step, reason: describeManifestDrift(drift), ...missing }];
+}
+
+export function manifestWrite(
+  { manifestDirectory, archiveDirectory }: ManifestSettings,
+  { manifestOwner: owner }: NodeDeclaration,
+  node: ObservedNode,
+  pod: string,
+  manifest: JsonObject,
+): Omit<WriteManifestStep, "reason"> {
+  const target = { node: node.node, pod, fileName: manifestFileName(pod), manifestDirectory, archiveDirectory };
+  return {
+    kind: "writeManifest",
+    ...target,
+    manifest,
+    owner,
+    mode: manifestOf(node, pod)?.mode ?? kubeadmManifestMode,
+  };
 }
 
 function planServices(declared: NodeDeclaration, node: ObservedNode, limits: NodeLimits): readonly NodeStep[] {

@@ -20,8 +20,7 @@ export interface FileStep<Kind extends string = string> extends NodeStepBase {
 }
 
 export function disturbsFile(step: FileStep): readonly Disturbance[] {
-  const kind = step.kind === "setFileAttributes" ? "access" : "settings";
-  return [...onNode(step, kind, step.path), ...onNode(step, "pods", step.wakes)];
+  return [...onNode(step, "settings", step.path), ...onNode(step, "pods", step.wakes)];
 }
 
 export interface FileChangeStep<Kind extends string = string> extends FileStep<Kind> {
@@ -41,18 +40,25 @@ export function archiveOf(step: FileChangeStep): string {
   return dirname(join(copyDirectory(step.archiveDirectory), step.path));
 }
 
+type RecordingStep = Pick<FileChangeStep, "node" | "path" | "archiveDirectory" | "record">;
+
 /** Returns the variables of templates/nodes/parts/file-change.hbs and write-record.hbs. */
 export function fileChangeVariables(step: FileChangeStep) {
-  const { record, path } = step;
   return {
+    ...recordVariables(step),
     expectsFile: step.expected.state === "present",
     expectedSha256: step.expected.sha256,
-    archiveRoot: step.archiveDirectory,
     privateDirectory: copyDirectory(step.archiveDirectory),
     archiveDirectory: archiveOf(step),
     fileName: basename(step.path),
-    recordDirectory: recordDirectory(step.archiveDirectory),
-    recordPath: recordPath(step.archiveDirectory, step.path),
+  };
+}
+
+export function recordVariables({ record, path, archiveDirectory }: RecordingStep) {
+  return {
+    archiveRoot: archiveDirectory,
+    recordDirectory: recordDirectory(archiveDirectory),
+    recordPath: recordPath(archiveDirectory, path),
     recordState: record?.state,
     recordFields: record && JSON.stringify({ ...record, path, state: undefined, archived: undefined }),
   };
@@ -77,7 +83,7 @@ export function archiveOldFile<W extends NodeWorld>(world: W, step: FileChangeSt
   return withDisk(world, step.node, { archive: { ...archive, [pathOf(name)]: file } });
 }
 
-export function recordFileChange<W extends NodeWorld>(world: W, step: FileChangeStep): W {
+export function recordFileChange<W extends NodeWorld>(world: W, step: RecordingStep): W {
   const { node, path } = step;
   if (step.record === undefined) return world;
   const { archive, records } = diskOf(world, node);

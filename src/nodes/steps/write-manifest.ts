@@ -7,9 +7,11 @@ import type { JsonObject } from "../../core/json";
 import { noOutputExpected } from "../../core/step-kind";
 import { stagedFilePrefix } from "../declaration";
 import { isEtcdPod } from "../etcd/pod";
+import type { FileRecordNote } from "../files/record";
 import { renderManifest } from "../manifest-text";
 import { archiveManifest, putManifest } from "../world/manifest-files";
 import { nodeOf, nodeTimeMs, withNode, without } from "../world/node-world";
+import { recordFileChange, recordVariables } from "./file-step";
 import { describeMissing, type ManifestStep, manifestPath, type NodeStepKind } from "./step-kind";
 import { containersCommand } from "./wait-for-pod";
 
@@ -25,8 +27,10 @@ export interface WriteManifestStep extends ManifestStep<"writeManifest"> {
   readonly mode: string;
   /** True if there was no file to replace when the step was planned. */
   readonly isMissing?: boolean;
-  /** Set if this is the old manifest, which goes back together with a declared file. */
+  /** Set if this is the old manifest, which goes back because the pod has failed. */
   readonly takesBack?: true;
+  /** Written first, as for a declared file. */
+  readonly record?: FileRecordNote;
 }
 
 /** Returns the path where a manifest is staged. It is next to the manifest directory, so normally on the same file system. */
@@ -51,6 +55,7 @@ export const writeManifest: NodeStepKind<WriteManifestStep, "stageManifest" | "a
   variables(step) {
     const manifest = step.text ?? renderManifest(step.manifest);
     return {
+      ...recordVariables({ ...step, path: manifestPath(step) }),
       target: manifestPath(step),
       manifest,
       manifestBytes: Buffer.byteLength(manifest),
@@ -78,7 +83,8 @@ export const writeManifest: NodeStepKind<WriteManifestStep, "stageManifest" | "a
         if (manifestDirectory !== step.manifestDirectory) return { world, error: describeMissing(step) };
         const content = { kind: "pod", pod: step.manifest } as const;
         const file = { owner, mode, modifiedAtMs: nodeTimeMs(world, node), content };
-        return { world: withNode(world, node, { staged: { ...staged, [path]: file } }) };
+        const recorded = recordFileChange(world, { ...step, path: manifestPath(step) });
+        return { world: withNode(recorded, node, { staged: { ...staged, [path]: file } }) };
       }
       case "archiveManifest": {
         // Archive a copy, so that the kubelet keeps reading the old manifest until the new one replaces it.

@@ -12,7 +12,21 @@ import { checksumOf } from "../../nodes/steps/write-file";
 import { type DigestFacts, mayHoldSecret } from "./file-digests";
 import type { PlanSecrets } from "./plan-secrets";
 
-export function changedFileOf(
+/** Returns the fields of the run's record. */
+export function changedFilesIn(...[event, ...rest]: Parameters<typeof changedFileOf>) {
+  const { step } = event;
+  const others = step.kind === "setFileAttributes" ? (step.others ?? []) : [];
+  const otherFiles = others.flatMap((file) => {
+    const own = { kind: "setFileAttributes", node: step.node, reason: step.reason, ...file } as const;
+    return changedFileOf({ ...event, step: own }, ...rest) ?? [];
+  });
+  return knownFields({
+    changedFile: changedFileOf(event, ...rest),
+    otherFiles: others.length > 0 ? otherFiles : undefined,
+  });
+}
+
+function changedFileOf(
   event: Extract<ConvergeEvent, { kind: "step-ended" }>,
   { nodes, etcd }: ControlPlaneDeclaration,
   secrets: PlanSecrets,

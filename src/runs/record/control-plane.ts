@@ -35,7 +35,7 @@ import { outdatedField } from "../../reports/outdated";
 import { memberHealth, type ReportHealth } from "../../reports/report";
 import { connectionItem, type RunPlace } from "../../reports/run-record";
 import { manifestEvidence, podStatus, reasonsOf, serviceStatus, unresolvedOf } from "../state/control-plane-outputs";
-import { changedFileOf } from "./changed-file";
+import { changedFilesIn } from "./changed-file";
 import { hasSecretDigest, withoutFileDigests } from "./file-digests";
 import { type PlanSecrets, shownSecrets } from "./plan-secrets";
 import { endEntry, type NewEntry, type RunRequest, stepTitle } from "./recorder";
@@ -129,7 +129,8 @@ export function eventEntry(
           kind: "step-ended",
           outcome: "done",
           message: "",
-          ...knownFields({ replaced, changedFile: changedFileOf(event, controlPlane, secrets) }),
+          ...knownFields({ replaced }),
+          ...changedFilesIn(event, controlPlane, secrets),
         };
       }
       const result = outcome.kind === "locked" ? "refused" : "failed";

@@ -28,13 +28,15 @@ export function changedFilesOf(record: readonly RunEntry[]): readonly RecordedFi
   let resource = "";
   for (const entry of record) {
     if (entry.kind === "began") resource = `${entry.type} ${entry.name}`;
-    if (entry.kind !== "step-ended" || entry.changedFile === undefined) continue;
-    const { node, path, after, isTakenBack, isRewrite } = entry.changedFile;
-    const key = `${node} ${path}`;
-    if (isRewrite === true && !found.has(key)) continue;
-    const { before, archived = entry.changedFile.archived } = found.get(key) ?? entry.changedFile;
-    if (isTakenBack === true) found.delete(key);
-    else found.set(key, { resource, node, path, ...knownFields({ before, after, archived: before && archived }) });
+    if (entry.kind !== "step-ended") continue;
+    for (const file of [entry.changedFile ?? [], entry.otherFiles ?? []].flat()) {
+      const { node, path, after, isTakenBack, isRewrite } = file;
+      const key = `${node} ${path}`;
+      if (isRewrite === true && !found.has(key)) continue;
+      const { before, archived = file.archived } = found.get(key) ?? file;
+      if (isTakenBack === true) found.delete(key);
+      else found.set(key, { resource, node, path, ...knownFields({ before, after, archived: before && archived }) });
+    }
   }
   return [...found.values()];
 }

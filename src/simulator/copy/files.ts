@@ -3,6 +3,7 @@
 
 import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { changedPaths, isTakeBack } from "../../control-plane/step";
 import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { resolveMember } from "../../etcd/settings";
@@ -65,10 +66,7 @@ function withFailingMember(world: World, name: string): World {
 function copyReader(node: ObservedNode, declared: DeclaredFiles, name: string, plan: Plan): Disk["readers"][string] {
   const own = filesWhere(declared, (file) => readersOf(file).includes(name));
   const isTakenBack = (path: string) =>
-    plan.steps.some(
-      (step) =>
-        "record" in step && step.node === node.node && step.path === path && step.record?.state === "taken-back",
-    );
+    plan.steps.some((step) => step.node === node.node && isTakeBack(step) && changedPaths(step).includes(path));
   const changed = plan.drifts
     .filter(isFileDrift)
     .filter((drift) => drift.node === node.node && drift.readers.includes(name))

@@ -119,7 +119,10 @@ describe("the last working API server", function () {
     const cluster = Object.assign(withEdit(), { onlyNodes: ["cp-0"] });
     const { steps, plan } = await cluster.up();
     expect([steps, kindsOf(plan)]).to.deep.equal([["cp-0 writeManifest kube-scheduler.yaml"], ["last-copy"]]);
-    expect((await accept(cluster).up()).steps).to.deep.equal(["cp-0 writeManifest kube-apiserver.yaml"]);
+    expect((await accept(cluster).up()).steps).to.deep.equal([
+      "cp-0 writeManifest kube-apiserver.yaml",
+      "cp-0 settleFiles finished",
+    ]);
   });
 
   it("keeps its etcd member until another API server works", async () => {

@@ -11,7 +11,7 @@ import { podSettings } from "../../../src/etcd/pod-launch";
 import { sha256Of } from "../../../src/nodes/files/record";
 import { entryDigest } from "../../../src/nodes/files/tree/checksums";
 import { seen } from "../../../src/nodes/observation";
-import { changedFileOf } from "../../../src/runs/record/changed-file";
+import { changedFilesIn } from "../../../src/runs/record/changed-file";
 import { shownSecrets } from "../../../src/runs/record/plan-secrets";
 import { changedFilesOf } from "../../../src/runs/undo/changed-files";
 import { advance } from "../../../src/simulator";
@@ -315,7 +315,7 @@ describe("undo of an edit of etcd's environment file", () => {
     const ended = (step: object) => {
       const outcome = { kind: "done", replaced: { archived: "/archived", writtenAtSeconds: 100 } };
       const event = { kind: "step-ended", step, outcome, observations };
-      return { kind: "step-ended", changedFile: changedFileOf(event, controlPlane, shownSecrets) };
+      return { kind: "step-ended", ...changedFilesIn(event, controlPlane, shownSecrets) };
     };
     const written = ended({ kind: "writeFile", ...place, source: { kind: "text", text: file.content } });
     write(file.content + rewritten, 120);

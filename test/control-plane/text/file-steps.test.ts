@@ -63,6 +63,24 @@ describe("the steps for declared files", () => {
     expect([node.read(file), modeOf(file), records()[0]?.state]).to.deep.equal(["old", 0o440, "taken-back"]);
   });
 
+  it("set the modes of several files, or of none if one is missing", () => {
+    const others = [{ path: node.path("etc/other"), mode: "0640" }];
+    const script = renderStep({ kind: "setFileAttributes", ...base(), mode: "0600", others });
+    expect([node.run(script).status, modeOf(file)]).to.deep.equal([66, 0o440]);
+    node.write("etc/other", "");
+    succeed(script);
+    expect([modeOf(file), modeOf("etc/other")]).to.deep.equal([0o600, 0o640]);
+  });
+
+  it("record the change to a manifest", () => {
+    const { uid, gid } = statSync(node.path(file));
+    const place = { manifestDirectory: node.path("manifests"), fileName: "a.yaml", pod: "a" };
+    succeed(
+      renderStep({ kind: "writeManifest", ...change(), ...place, manifest: {}, owner: `${uid}:${gid}`, mode: "0600" }),
+    );
+    expect(records()[0]).to.deep.include({ ...record, path: node.path("manifests/a.yaml") });
+  });
+
   it("create missing directories, and keep a streamed file private", () => {
     succeed(create("a b/c/-key", fromPeer()), { input: Buffer.from("key") });
     expect([node.read("a b/c/-key"), modeOf("a b/c/-key"), modeOf("a b")]).to.deep.equal(["key", 0o600, 0o755]);

@@ -3,6 +3,7 @@
 import { isJsonObject, type JsonObject } from "../../../core/json";
 import { manifestPod } from "../changes/live-pod";
 import type { FileChoice } from "../files/changes";
+import { manifestPathOf } from "../files/manifests";
 import type { Verdict } from ".";
 
 export interface Choices {
@@ -25,6 +26,7 @@ export function choicesFor(verdicts: readonly Verdict[], kept: readonly Verdict[
     if (part === "manifest") {
       const pod = isKept ? manifestPod(at.node, subject) : repair;
       if (isJsonObject(pod)) pods.set(`${place.node} ${subject}`, pod);
+      else if (kind !== "fault") files.push({ ...place, path: manifestPathOf(at, subject), isTried: true });
     } else if (part === "attributes") {
       if (isKept) files.push({ ...place, keepsAttributes: true });
     } else if (isKept) {

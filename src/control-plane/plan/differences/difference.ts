@@ -10,7 +10,7 @@ import { valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { declaredAt } from "../files/changes";
 import type { FileNode } from "../files/components";
-import { isStillDeclared } from "../files/manifests";
+import { isStillDeclared, isTakenBack, manifestPathOf } from "../files/manifests";
 import { IgnoredParts } from "../scope/ignored-parts";
 
 export interface Difference {
@@ -43,7 +43,7 @@ export function listDifferences(at: FileNode): readonly Difference[] {
   return at.drifts.flatMap((drift): readonly Difference[] => {
     if (ignored.hasDrift(drift)) return [];
     if (isFileDrift(drift)) return ofFile(at, drift);
-    if (drift.kind !== "manifest-differs" || cameWithFile(at, drift.pod)) return [];
+    if (drift.kind !== "manifest-differs" || isInRollout(at, drift.pod)) return [];
     const { pod, changes } = drift;
     const changedAtSeconds = manifestOf(at.node, pod)?.modifiedAtSeconds;
     return [{ at, part: "manifest", subject: pod, readers: [pod], changes, changedAtSeconds }];
@@ -67,10 +67,13 @@ function ofFile(at: FileNode, drift: FileDrift): readonly Difference[] {
   ];
 }
 
-/** The file's rollout writes such a manifest, takes it back or refuses it. */
-function cameWithFile({ node, declared }: FileNode, pod: string): boolean {
-  const records = valueIn(node.files)?.records ?? [];
-  return records.some((record) => record.manifests?.[pod] !== undefined && isStillDeclared(record, declared));
+/** The rollout has taken such a manifest back, or handles it together with a file. */
+function isInRollout(at: FileNode, pod: string): boolean {
+  const ofFiles = (valueIn(at.node.files)?.records ?? []).filter(({ path }) => path !== manifestPathOf(at, pod));
+  return (
+    isTakenBack(at, pod) ||
+    ofFiles.some((record) => record.manifests?.[pod] !== undefined && isStillDeclared(record, at.declared))
+  );
 }
 
 /** The refusal of a rejected file covers such a difference. */

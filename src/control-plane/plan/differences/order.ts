@@ -5,7 +5,8 @@ import { type Finding, note } from "../../../core/finding";
 import { changeReasons } from "../../../nodes/change-reasons";
 import { type Drift, differenceOf, type Plan, type PlannedDifference } from "../../control-plane-plan";
 import { isForecast, isWait, stepKey } from "../../step";
-import { declaredAt, openRecords } from "../files/changes";
+import { declaredAt } from "../files/changes";
+import { openRecords } from "../files/components";
 import type { Verdict } from ".";
 import { describeDifference, isVersionChange } from "./difference";
 

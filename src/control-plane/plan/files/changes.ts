@@ -10,7 +10,6 @@ import { mergeHosts } from "../../../nodes/files/formats/hosts";
 import { findWantedType, policyLabel } from "../../../nodes/files/labels";
 import { podsMounting } from "../../../nodes/files/mounts";
 import { isUnitFile, mustBeAbsent, observedFile, readersOf } from "../../../nodes/files/readers";
-import type { FileRecord } from "../../../nodes/files/record";
 import type { LastApplied } from "../../../nodes/live-change";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import { entryFor } from "../../../nodes/plan/file-drift";
@@ -20,17 +19,19 @@ import type { FileSource } from "../../../nodes/steps/write-file";
 import { IgnoredParts } from "../scope/ignored-parts";
 import {
   affectedBy,
+  type FileChange,
   type FileNode,
   hasManifestDrift,
   isPod,
   isWorking,
   memberOf,
+  openRecords,
   runsPods,
   statusOf,
 } from "./components";
 import { etcdFileContent } from "./etcd-file-content";
 import { configurationDigest, hasRunDeclaredFiles, runsDeclaredFiles } from "./loaded";
-import { changingManifests } from "./manifests";
+import { changingManifests, manifestChanges } from "./manifests";
 import { exposedTo } from "./without-restart";
 
 /** A file to write. Without a source, the file is moved to the archive. */
@@ -44,16 +45,6 @@ export interface FileWrite {
   readonly isInterim?: true;
 }
 
-export interface FileChange {
-  readonly path: string;
-  readonly step: NodeStep;
-  readonly readers: readonly string[];
-  /** The readers that must load the file. */
-  readonly restart: readonly string[];
-  /** The working components that wrong content could stop. While there are any, only one node is changed at a time. */
-  readonly atRisk: readonly string[];
-}
-
 /** How the repair of a file departs from writing the declared one. */
 export interface FileChoice {
   readonly node: string;
@@ -65,6 +56,8 @@ export interface FileChoice {
   readonly isUntried?: true;
   /** Set if the live file works. The declared one may no longer work, and gets the same checks as an edit. */
   readonly revert?: "ordinary" | "risky";
+  /** Set for the edit or revert of a manifest. */
+  readonly isTried?: true;
 }
 
 function choiceFor({ node }: FileNode, path: string, { fileChoices = [] }: ChangeSources): Partial<FileChoice> {
@@ -94,12 +87,16 @@ export function wantedChanges(
       const step = { kind: "setFileAttributes", node, path, ...reasonOf(drift), ...settings } as const;
       return { path, step, readers, restart: [], atRisk: [] };
     });
-  return [...attributes, ...writes.map((write) => changeFor(at, write, sources))];
-}
-
-/** Returns the records of the changes that are neither finished nor rejected. */
-export function openRecords({ node }: FileNode): readonly FileRecord[] {
-  return (valueIn(node.files)?.records ?? []).filter(({ state }) => state !== "rejected");
+  const files = [...attributes, ...writes.map((write) => changeFor(at, write, sources))];
+  const tried = (sources.fileChoices ?? []).filter(({ node, isTried }) => node === at.node.node && isTried);
+  return [
+    ...files,
+    ...manifestChanges(
+      at,
+      tried.map(({ path }) => path),
+      files,
+    ),
+  ];
 }
 
 export function declaredAt({ declared }: FileNode, path: string): FileDeclaration | undefined {

@@ -9,6 +9,7 @@ import { componentOfService, type NodeDeclaration } from "../../../nodes/declara
 import { isManifestDrift, type NodeDrift } from "../../../nodes/drift";
 import { liveManifest, livePods } from "../../../nodes/files/mounts";
 import { observedService, observedUnit, readerStart, withoutUnitSuffix } from "../../../nodes/files/readers";
+import type { FileRecord } from "../../../nodes/files/record";
 import {
   containersOf,
   type NodeObservation,
@@ -19,6 +20,7 @@ import {
 import { effectiveServiceState, manifestOf } from "../../../nodes/plan/drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { podName } from "../../../nodes/pod";
+import type { NodeStep } from "../../../nodes/steps";
 import type { ControlPlaneDeclaration } from "../../declaration";
 
 /** One observed node, with its declaration. */
@@ -28,6 +30,21 @@ export interface FileNode {
   readonly node: ObservedNode;
   readonly drifts: readonly NodeDrift[];
   readonly nowSeconds: number;
+}
+
+export interface FileChange {
+  readonly path: string;
+  readonly step: NodeStep;
+  readonly readers: readonly string[];
+  /** The readers that must load the file. */
+  readonly restart: readonly string[];
+  /** The working components that wrong content could stop. While there are any, only one node is changed at a time. */
+  readonly atRisk: readonly string[];
+}
+
+/** Returns the records of the changes that are neither finished nor rejected. */
+export function openRecords({ node }: FileNode): readonly FileRecord[] {
+  return (valueIn(node.files)?.records ?? []).filter(({ state }) => state !== "rejected");
 }
 
 /** Returns the declared nodes that were observed, and whose clock is known. */

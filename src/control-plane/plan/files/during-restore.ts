@@ -7,8 +7,7 @@ import { valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { moveOf } from "../certificates/names";
 import { liveDigest } from "../changes/applied-files";
-import type { FileChange } from "./changes";
-import { type FileNode, isPod, isWorking, memberOf } from "./components";
+import { type FileChange, type FileNode, isPod, isWorking, memberOf } from "./components";
 
 /** A change does not wait if the restore may need it. */
 export function awaitsRestore(

@@ -117,7 +117,7 @@ export function isRetrying(at: FileNode, reader: string): boolean {
 function getsNewContainer(at: FileNode, pod: string, writtenAtSeconds: number): boolean {
   const modifiedAt = manifestOf(at.node, pod)?.modifiedAtSeconds ?? 0;
   const isRecent = at.nowSeconds - modifiedAt < at.controlPlane.containerStartTimeoutSeconds;
-  return hasManifestDrift(at, pod) || (modifiedAt > writtenAtSeconds && isRecent);
+  return hasManifestDrift(at, pod) || (modifiedAt >= writtenAtSeconds && isRecent);
 }
 
 function isBackingOff(at: FileNode, pod: string, writtenAtSeconds: number): boolean {

@@ -1,15 +1,25 @@
-// Handles a pod that gets a new manifest together with a new file. Each may need the other, so they are taken back together.
+// Puts the edits and reverts of manifests into the rollout of the files. If a pod also gets a new file, each may need the other, so
+// they share a record and are taken back together.
 
-import { isEqualJson, sortKeys } from "../../../core/json";
+import { posix } from "node:path";
+import { isEqualJson, type JsonObject, sortKeys } from "../../../core/json";
 import { hasPassword } from "../../../core/password";
 import { leaderElectedPods } from "../../../nodes/api/checks";
+import { apiResultsOf } from "../../../nodes/api/failures";
 import { manifestFileName, type NodeDeclaration } from "../../../nodes/declaration";
+import { describeManifestDrift } from "../../../nodes/drift";
 import { isEtcdPod } from "../../../nodes/etcd/pod";
-import { type FileRecord, sha256Of } from "../../../nodes/files/record";
+import { isFileDrift } from "../../../nodes/files/drift";
+import { type FileRecord, type FileRecordNote, sha256Of } from "../../../nodes/files/record";
+import { valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
+import { manifestWrite } from "../../../nodes/plan/steps";
 import type { NodeStep } from "../../../nodes/steps";
+import type { WriteManifestStep } from "../../../nodes/steps/write-manifest";
+import { podDigest } from "../changes/applied-pods";
 import { guardedSettingsOf } from "../changes/last-applied";
-import { type FileNode, hasManifestDrift, isWorking } from "./components";
+import { manifestPod } from "../changes/live-pod";
+import { apiChecks, type FileChange, type FileNode, hasManifestDrift, isWorking, openRecords } from "./components";
 import { configurationDigest } from "./loaded";
 
 /** The probe reads 64 KiB of a record. */
@@ -44,20 +54,87 @@ export function isStillDeclared({ digest, manifests = {} }: FileRecord, declared
   );
 }
 
-/** Plans to put back the manifests whose files were taken back. */
+export function manifestPathOf({ controlPlane }: FileNode, pod: string): string {
+  return posix.join(controlPlane.manifestDirectory, manifestFileName(pod));
+}
+
+/** Returns the pod whose manifest has this path. */
+export function podAt(at: FileNode, path: string): string | undefined {
+  return Object.keys(at.declared.staticPods).find((pod) => manifestPathOf(at, pod) === path);
+}
+
+/** Checks whether the file or manifest at this path differs from the declaration. */
+export function hasDriftAt(at: FileNode, path: string): boolean {
+  return (
+    at.drifts.some((drift) => isFileDrift(drift) && drift.path === path) || hasManifestDrift(at, podAt(at, path) ?? "")
+  );
+}
+
+/**
+ * Returns the changes to the manifests that have a way back. `tried` are the paths of the edits and reverts. A repair is not among them:
+ * the manifest that it replaces does not work.
+ */
+export function manifestChanges(
+  at: FileNode,
+  tried: readonly string[],
+  files: readonly FileChange[],
+): readonly FileChange[] {
+  const isWithFile = (pod: string): boolean =>
+    files.some(({ restart }) => restart.includes(pod)) ||
+    openRecords(at).some(({ path, restart }) => path !== manifestPathOf(at, pod) && restart.includes(pod));
+  return at.drifts.flatMap((drift): readonly FileChange[] => {
+    if (drift.kind !== "manifest-differs" || isWithFile(drift.pod)) return [];
+    const { pod } = drift;
+    const path = manifestPathOf(at, pod);
+    const manifests = changingManifests(at, [pod]);
+    const isTried =
+      tried.includes(path) && manifests[pod]?.old !== undefined && at.controlPlane.etcd?.restore === undefined;
+    if (!isTried && !isTakenBack(at, pod)) return [];
+    // The kubelet reaches the API through the API server, and through any other pod that may be a load balancer.
+    const checks =
+      leaderElectedPods.some((name) => name === pod) || apiResultsOf(at.node) === undefined ? [] : apiChecks;
+    const worked = [pod, ...checks].filter((name) => isWorking(at, name));
+    const record: FileRecordNote = {
+      state: "pending",
+      digest: configurationDigest(at.declared),
+      restart: [pod],
+      worked,
+      manifests,
+    };
+    const write = manifestWrite(at.controlPlane, at.declared, at.node, pod, at.declared.staticPods[pod] ?? {});
+    const step = { ...write, reason: describeManifestDrift(drift), record };
+    return [{ path, step, readers: [pod], restart: [pod], atRisk: worked }];
+  });
+}
+
+/** Checks whether the node has its old manifest again, after the declared one has failed. */
+export function isTakenBack(at: FileNode, pod: string): boolean {
+  const record = valueIn(at.node.files)?.records?.find(({ path }) => path === manifestPathOf(at, pod));
+  const old = record?.manifests?.[pod]?.old;
+  if (record === undefined || old === undefined || record.state === "pending") return false;
+  return isStillDeclared(record, at.declared) && podDigest(old) === podDigest(manifestPod(at.node, pod) ?? {});
+}
+
+/** Checks whether the node has the manifest that the record is for. */
+export function hasRecordedManifest(at: FileNode, { manifests }: FileRecord, pod: string): boolean {
+  return manifests?.[pod]?.digest === digestOf(at.declared, pod) && !hasManifestDrift(at, pod);
+}
+
+/** Plans to put back the manifests whose files were taken back, or whose take-back was interrupted. */
 // guard: take-back-manifest-with-file
 export function planManifestTakeBack(at: FileNode, records: readonly FileRecord[]): readonly NodeStep[] {
-  const { manifestDirectory, archiveDirectory } = at.controlPlane;
   const failed = records.filter((record) => record.state === "taken-back" && isStillDeclared(record, at.declared));
   const manifests = new Map(failed.flatMap((record) => Object.entries(record.manifests ?? {})));
-  return [...manifests].flatMap(([pod, { old }]): readonly NodeStep[] => {
-    const mode = manifestOf(at.node, pod)?.mode;
-    if (old === undefined || mode === undefined || hasManifestDrift(at, pod)) return [];
-    const target = { node: at.node.node, pod, fileName: manifestFileName(pod), manifestDirectory, archiveDirectory };
-    const reason = `taking back the change: ${failed[0]?.cause}`;
-    const owner = at.declared.manifestOwner;
-    return [{ kind: "writeManifest", ...target, manifest: old, owner, mode, reason, takesBack: true }];
-  });
+  return [...manifests].flatMap(([pod, { old }]) =>
+    old === undefined || manifestOf(at.node, pod) === undefined || hasManifestDrift(at, pod)
+      ? []
+      : [takingBack(at, pod, old, failed[0]?.cause)],
+  );
+}
+
+export function takingBack(at: FileNode, pod: string, old: JsonObject, cause: string | undefined): WriteManifestStep {
+  const write = manifestWrite(at.controlPlane, at.declared, at.node, pod, old);
+  return { ...write, reason: `taking back the change: ${cause}`, takesBack: true };
 }
 
 /** Checks for a reader whose upgrade waits for all API servers. Its file must wait too, or it would keep its node's turn from them. */

@@ -12,8 +12,8 @@ import { mustBeAbsent, observedFile } from "../../../nodes/files/readers";
 import type { LastApplied } from "../../../nodes/live-change";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { Blocker } from "../../control-plane-plan";
-import { declaredAt, type FileChange } from "./changes";
-import { type FileNode, isWorking, memberOf } from "./components";
+import { declaredAt } from "./changes";
+import { type FileChange, type FileNode, isWorking, memberOf } from "./components";
 import { flagsInDoubt, type Launches } from "./unknown-effect";
 import { isEdited } from "./without-restart";
 

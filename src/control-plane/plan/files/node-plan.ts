@@ -1,15 +1,16 @@
 // Plans the file changes of one node: write all files, load them once, verify, and then finish the change or take it back.
 
+import { leaderElectedPods } from "../../../nodes/api/checks";
 import { type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { observedFile, readersOf } from "../../../nodes/files/readers";
 import type { FileRecord } from "../../../nodes/files/record";
 import { valueIn } from "../../../nodes/observation";
 import type { NodeStep } from "../../../nodes/steps";
-import { declaredAt, type FileChange, isEncryptionFile, openRecords } from "./changes";
-import { apiChecks, type FileNode, isPod, isWorking, memberOf } from "./components";
+import { declaredAt, isEncryptionFile } from "./changes";
+import { apiChecks, type FileChange, type FileNode, isPod, isWorking, memberOf, openRecords } from "./components";
 import { configurationDigest } from "./loaded";
 import { isRetrying, planLoads, type Written } from "./loads";
-import { planManifestTakeBack } from "./manifests";
+import { hasDriftAt, planManifestTakeBack } from "./manifests";
 import { isStoppedByPlan, isUnloaded, planTakeBack, recordedFailure, type Verdict, verify } from "./verification";
 
 export interface NodeFileSteps {
@@ -67,6 +68,7 @@ export function planNodeFiles(at: FileNode, changes: readonly FileChange[], isRe
     needsApiChecks:
       risked.some((name) => apiChecks.includes(name)) ||
       changes.some(({ atRisk }) => atRisk.includes("kube-apiserver")) ||
+      changes.some(({ step }) => step.kind === "writeManifest" && !leaderElectedPods.some((pod) => pod === step.pod)) ||
       // A peer's copy of the encryption keys counts only while that peer reads the Secrets.
       changes.some(
         ({ step }) => step.kind === "writeFile" && step.source.kind === "peer" && isEncryptionFile(at, step.path),
@@ -105,9 +107,7 @@ function justRepaired(at: FileNode): readonly Written[] {
 
 function planEndings(at: FileNode, records: readonly FileRecord[], verdict: Verdict): readonly NodeStep[] {
   const isOverruled = ({ state, digest, path }: FileRecord) =>
-    state === "rejected" &&
-    digest === configurationDigest(at.declared) &&
-    !at.drifts.some((drift) => isFileDrift(drift) && drift.path === path);
+    state === "rejected" && digest === configurationDigest(at.declared) && !hasDriftAt(at, path);
   const overruled = (valueIn(at.node.files)?.records ?? []).filter(isOverruled);
   const settle = (as: "finished" | "rejected", reason: string, settled: readonly FileRecord[]): readonly NodeStep[] => {
     if (settled.length === 0) return [];

@@ -9,9 +9,18 @@ import { observedFile, observedService, observedUnit, readerStart, readersOf } f
 import { valueIn } from "../../../nodes/observation";
 import { isAlteredProgram, unreadFiles } from "../../../nodes/plan/file-drift";
 import { aboutNode, type Blocker } from "../../control-plane-plan";
-import { declaredAt, type FileChange, isEncryptionFile } from "./changes";
-import { type FileNode, hasLostPeers, isPod, isWorking, memberOf, runsPods, statusOf } from "./components";
-import { isStillDeclared } from "./manifests";
+import { declaredAt, isEncryptionFile } from "./changes";
+import {
+  type FileChange,
+  type FileNode,
+  hasLostPeers,
+  isPod,
+  isWorking,
+  memberOf,
+  runsPods,
+  statusOf,
+} from "./components";
+import { hasDriftAt, isStillDeclared, podAt } from "./manifests";
 import { isMissingInput } from "./missing-inputs";
 
 export function unreadBlockers({ node, declared }: Pick<FileNode, "node" | "declared">): readonly Blocker[] {
@@ -79,17 +88,20 @@ export function refuseRejected(
 ): Blocker | undefined {
   const lastApiServer =
     atRisk.includes("kube-apiserver") && hasLostPeers(at, "kube-apiserver", nodes) ? at.node.node : undefined;
-  for (const { node, declared, drifts } of nodes) {
+  for (const other of nodes) {
+    const { node, declared } = other;
     const record = valueIn(node.files)?.records?.find((candidate) => candidate.path === path);
     if (record === undefined || record.state === "pending" || !isStillDeclared(record, declared)) continue;
-    if (record.state === "rejected" && !drifts.some((drift) => isFileDrift(drift) && drift.path === path)) continue;
-    const pods = Object.entries(record.manifests ?? {}).flatMap(([pod, { old }]) => (old ? [pod] : []));
+    if (record.state === "rejected" && !hasDriftAt(other, path)) continue;
+    const isManifest = podAt(other, path) !== undefined;
+    const pods = Object.entries(record.manifests ?? {}).flatMap(([pod, { old }]) => (old && !isManifest ? [pod] : []));
+    const what = isManifest ? "manifest" : `file${record.manifests ? " or manifest" : ""}`;
     const along = pods.length === 0 ? "" : ` and the manifest of ${pods.join(" and ")}`;
     const refusal: Blocker = {
       reason: "file-rejected",
       where: node.node,
       message: `the change to ${path}${along} was taken back on ${node.node}, and is not made on any other node: ${record.cause}`,
-      nextStep: advice`correct the declared file${record.manifests ? " or manifest" : ""}, or run ${commandFor({ kind: "update-declaration" })} to keep the live one`,
+      nextStep: advice`correct the declared ${what}, or run ${commandFor({ kind: "update-declaration" })} to keep the live one`,
     };
     const under = lastApiServer === undefined ? "" : `, under the last working API server on ${lastApiServer}`;
     const blocker = consents.ask(refusal, {

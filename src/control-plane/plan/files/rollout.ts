@@ -1,4 +1,4 @@
-// Decides which file changes are made now. A change that cannot break anything is made at once. The others go to one node at a time,
+// Decides which changes to files, keys and manifests are made now. A change that cannot break anything is made at once. The others go to one node at a time,
 // broken nodes first.
 
 import type { Consents } from "../../../core/consent";
@@ -8,21 +8,23 @@ import { type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import type { LastApplied } from "../../../nodes/live-change";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { NodeStep } from "../../../nodes/steps";
+import { mergeAttributes } from "../../../nodes/steps/set-file-attributes";
 import type { Blocker } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { IgnoredParts } from "../scope/ignored-parts";
 import { ignoredStepBlocker } from "../scope/leave-alone";
+import { declaredAt, type FileChoice, type FileWrite, readersAt, valuable, wantedChanges } from "./changes";
 import {
-  declaredAt,
+  affectedBy,
   type FileChange,
-  type FileChoice,
-  type FileWrite,
+  type FileNode,
+  fileNodes,
+  hasManifestDrift,
+  isWorking,
+  memberOf,
   openRecords,
-  readersAt,
-  valuable,
-  wantedChanges,
-} from "./changes";
-import { affectedBy, type FileNode, fileNodes, hasManifestDrift, isWorking, memberOf, statusOf } from "./components";
+  statusOf,
+} from "./components";
 import { awaitsRestore } from "./during-restore";
 import { noteNewerFiles } from "./loaded";
 import { awaitsApiServers } from "./manifests";
@@ -77,6 +79,8 @@ export interface NodeFilePlan extends NodeFileSteps {
   readonly deferred: { readonly steps: readonly NodeStep[]; readonly blockers: readonly Blocker[] };
   /** The working readers that must not restart, because a file that they would load is not repaired yet. */
   readonly keptRunning: readonly string[];
+  /** The pods whose manifest only the rollout may write. */
+  readonly pods: readonly string[];
   /** The quota that the node's etcd member gets from files that it has not loaded yet. */
   readonly memberQuotaBytes?: number | undefined;
   /** The damaged or missing program of a working etcd member. */
@@ -109,6 +113,7 @@ export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFact
 interface Candidate {
   readonly at: FileNode;
   readonly isUnknown: boolean;
+  readonly wanted: readonly FileChange[];
   readonly allowed: readonly FileChange[];
   /** The allowed changes that need the node's turn. */
   readonly risky: readonly FileChange[];
@@ -136,11 +141,8 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
   const drifts = at.drifts.filter(isFileDrift).filter((drift) => !ignored.hasDrift(drift));
   const isHeld = ({ kind, path }: FileDrift): boolean =>
     kind !== "file-attributes" && heldFiles.some((held) => held.node === name && held.path === path);
-  const wanted = wantedChanges(
-    at,
-    drifts.filter((drift) => !isHeld(drift)),
-    { ...facts, keyWrites },
-  );
+  const unheld = drifts.filter((drift) => !isHeld(drift));
+  const wanted = wantedChanges(at, unheld, { ...facts, keyWrites });
   const isRepaired = (path: string) =>
     keyWrites.some((write) => write.path === path) ||
     (declaredAt(at, path)?.kind !== "packaged" && renewals.length > 0);
@@ -175,7 +177,7 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
       if (held.mayBeDamaged) refused.push(change);
     } else if (refusal === undefined && !isBlind(at, change, unread.length > 0)) allowed.push(change);
     else if (rejection === undefined) refused.push(change);
-    else keptPods.push(...change.readers.filter((pod) => keepsManifest(at, pod)));
+    else if (!isOfManifest(change)) keptPods.push(...change.readers.filter((pod) => keepsManifest(at, pod)));
   }
   const postponed = allowed.filter(
     (change) => awaitsRestore(at, change, nodes, facts.lastApplied) || awaitsApiServers(at, change.restart, nodes),
@@ -184,7 +186,23 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
   const restarts = isAsked ? [...risky, ...dueRestarts(at)] : [];
   const unmet = restarts.flatMap((change) => refuseWithoutPeers(at, change, nodes, consents) ?? []);
   const trial = { blockers: untested, notes: trials.notes.filter(({ where }) => where === name) };
-  return { at, isUnknown, allowed, risky, postponed, refused, keptPods, blockers, unmet: unmet.slice(0, 1), trial };
+  return {
+    at,
+    isUnknown,
+    wanted,
+    allowed,
+    risky,
+    postponed,
+    refused,
+    keptPods,
+    blockers,
+    unmet: unmet.slice(0, 1),
+    trial,
+  };
+}
+
+function isOfManifest({ step }: FileChange): boolean {
+  return step.kind === "writeManifest";
 }
 
 /** The declared manifest may need a rejected file. It is still written if the pod has failed for another reason. */
@@ -242,7 +260,7 @@ function rankOf(at: FileNode): number {
 function planOf(
   candidate: Candidate,
   isTurn: boolean,
-  { lastApplied, certificates, fileChoices = [] }: FileFacts,
+  { lastApplied, certificates, fileChoices = [], isUndo }: FileFacts,
 ): NodeFilePlan {
   const { at, allowed, risky, refused, blockers, unmet, trial } = candidate;
   let waiting: readonly FileChange[] = candidate.postponed;
@@ -258,12 +276,15 @@ function planOf(
     : planNodeFiles(at, now, (certificates[at.node.node]?.steps.length ?? 0) > 0);
   return {
     ...steps,
+    // An undo selects its steps by their file.
+    writes: isUndo === true ? steps.writes : mergeAttributes(steps.writes),
     memberQuotaBytes: comingQuota(at, allowed, steps.memberDrift !== undefined),
     blockers,
     notes: [...noteNewerFiles(at.node, at.declared, lastApplied), ...trial.notes],
     deferred: { steps: forecastChanges(at, waiting), blockers: [...unmet, ...trial.blockers] },
     lostMemberProgram: lost.find(({ readers }) => readers.includes(member) && isWorking(at, member))?.path,
-    keptRunning: [...waiting, ...refused, ...lost]
+    pods: candidate.isUnknown ? [] : candidate.wanted.filter(isOfManifest).flatMap(({ readers }) => readers),
+    keptRunning: [...[...waiting, ...refused].filter((change) => !isOfManifest(change)), ...lost]
       .flatMap(({ readers }) => readers)
       .concat(
         unloaded,

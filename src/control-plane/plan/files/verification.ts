@@ -2,6 +2,7 @@
 // later run reaches the same verdict.
 
 import { shortenMessage } from "../../../core/shorten-message";
+import { leaderElectedPods } from "../../../nodes/api/checks";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDrift } from "../../../nodes/files/drift";
 import { readerStart } from "../../../nodes/files/readers";
@@ -14,7 +15,7 @@ import { declaredAt, fileStepFields, valuable } from "./changes";
 import { type FileNode, hasManifestDrift, isPod, isWorking, memberOf, runsPods, statusOf } from "./components";
 import { configurationDigest } from "./loaded";
 import { runsOldProcess } from "./loads";
-import { isStillDeclared } from "./manifests";
+import { hasRecordedManifest, isStillDeclared, podAt, takingBack } from "./manifests";
 
 export type Verdict =
   | { readonly kind: "passed" }
@@ -61,7 +62,8 @@ export function verify(at: FileNode, records: readonly FileRecord[]): Verdict {
   const last = pods.findLast((pod) => revertible.includes(pod));
   if (hasLostPods && last !== undefined && ageSeconds >= podStableAfterSeconds)
     return { kind: "failed", component: last, cause: "the kubelet no longer runs the static pods" };
-  const [culprit] = revertible;
+  // The scheduler and the controller manager also fail without their API server.
+  const culprit = revertible.find((name) => !isClient(name)) ?? revertible[0];
   if (culprit !== undefined && isOverdue) return failed(culprit);
   if (isOverdue) return { kind: "passed" };
   const member = memberOf(at);
@@ -103,6 +105,7 @@ export function planTakeBack(
   const isInterrupted = (record: FileRecord) =>
     record.state === "taken-back" &&
     isStillDeclared(record, at.declared) &&
+    podAt(at, record.path) === undefined &&
     !drifts.some(({ path }) => path === record.path);
   return records
     .filter((record) => mayTakeBack(at, record, failed) || isInterrupted(record))
@@ -121,6 +124,10 @@ export function planTakeBack(
         cause,
         ...(manifests && { manifests }),
       } as const;
+      const pod = podAt(at, path);
+      const old = pod === undefined ? undefined : manifests?.[pod]?.old;
+      if (pod !== undefined && old !== undefined)
+        return { ...takingBack(at, pod, old, cause), record: { ...record, restart: all } };
       const fields = { ...fileStepFields(at, path, restart), record, reason: `taking back the change: ${cause}` };
       if (archived === undefined) return { kind: "archiveFile", ...fields };
       return { kind: "writeFile", ...fields, source: { kind: "archive", archived } };
@@ -132,6 +139,9 @@ function mayTakeBack(at: FileNode, record: FileRecord, component: string): boole
   const { path, state, restart, worked, archived, manifests } = record;
   const kind = declaredAt(at, path)?.kind;
   if (state !== "pending" || !worked.includes(component)) return false;
+  const pod = podAt(at, path);
+  // guard: take-back-failed-manifest
+  if (pod !== undefined) return hasRecordedManifest(at, record, pod);
   // A manifest that stays may need the new file.
   if (archived === undefined && Object.values(manifests ?? {}).some(({ old }) => old === undefined)) return false;
   if (kind !== "configuration") return kind === "shared";
@@ -163,12 +173,19 @@ function lastDisturbance(at: FileNode, records: readonly FileRecord[], component
 function hasExited(at: FileNode, reader: string, records: readonly FileRecord[]): boolean {
   if (!isPod(at, reader)) return statusOf(at, reader).state === "failed";
   const member = memberOf(at) ?? reader;
-  // An API server also exits while it cannot reach etcd.
-  if (member !== reader && !isWorking(at, member)) return false;
+  const servers = [member, ...(isClient(reader) && isPod(at, "kube-apiserver") ? ["kube-apiserver"] : [])];
+  // A pod also exits while it cannot reach its server, which may be restarting too.
+  const needed = servers.filter((server) => server !== reader);
+  if (!needed.every((server) => isWorking(at, server))) return false;
+  const servingSince = needed.map((server) => (readerStart(at.node, server) ?? 0) + podStableAfterSeconds);
   const { state, reason, createdAtSeconds = 0 } = containersOf(at.node, reader)?.[0] ?? {};
   // A container from before the kubelet's start may have been ended by a reboot.
-  const since = Math.max(readerStart(at.node, "kubelet") ?? at.nowSeconds, lastWrite(records));
+  const since = Math.max(readerStart(at.node, "kubelet") ?? at.nowSeconds, lastWrite(records), ...servingSince);
   return (state === "exited" || reason === "CrashLoopBackOff") && createdAtSeconds > since;
+}
+
+function isClient(component: string): boolean {
+  return leaderElectedPods.some((pod) => pod === component);
 }
 
 /** The cause is stored on the node and printed, and a program's error may quote its file. */

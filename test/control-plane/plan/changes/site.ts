@@ -9,6 +9,7 @@ import type { RecordedState } from "../../../../src/control-plane/plan/history";
 import { type JsonObject, mapStrings } from "../../../../src/core/json";
 import { commandLineOf, containersIn, controlPlaneComponents } from "../../../../src/nodes/pod";
 import { advance, type Fault, injectFault, memoryWorld, observeNode, type World } from "../../../../src/simulator";
+import { declareKubeadmFiles, withKubeadmFiles } from "../../../../src/simulator/kubeadm-files";
 import { planOf, runUp } from "../../../../src/simulator/rehearsal/subject";
 import { etcdDeclaration, kubeadmWorld } from "../../../simulator/worlds";
 
@@ -30,6 +31,15 @@ export class Site {
   /** Returns a site after its first `up`. */
   static async adopted(count: 1 | 3 = 3): Promise<Site> {
     const site = new Site(count);
+    await site.settles();
+    return site;
+  }
+
+  /** Returns a site that declares its nodes' files, after its first `up`. */
+  static async withFiles(count: 1 | 3): Promise<Site> {
+    const site = new Site(count);
+    site.world = withKubeadmFiles(site.world);
+    site.controlPlane = declareKubeadmFiles(structuredClone(site.controlPlane));
     await site.settles();
     return site;
   }

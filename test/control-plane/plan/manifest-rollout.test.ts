@@ -1,0 +1,88 @@
+// The edit or revert of a manifest goes through the rollout of the files: one node, checked, and taken back if its pod fails.
+
+import { expect } from "chai";
+import { diskOf, fileAt } from "../../../src/nodes/world/disk";
+import { changedFilesIn } from "../../../src/runs/record/changed-file";
+import { shownSecrets } from "../../../src/runs/record/plan-secrets";
+import { changedFilesOf } from "../../../src/runs/undo/changed-files";
+import { type Fault, memoryWorld, observeNode, simulatedNodes } from "../../../src/simulator";
+import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
+import { edited, reasonsOf, Site, writesOf } from "./changes/site";
+
+const apiServer = "kube-apiserver";
+const scheduler = "kube-scheduler";
+const breakDeclaration = (site: Site) => site.declare("pki/apiserver.crt", "pki/apiserver.ctr", [apiServer]);
+const recordsOf = (site: Site) =>
+  site.nodes.flatMap((node) => Object.values(diskOf(site.world, node).records).map(({ state }) => `${node} ${state}`));
+
+describe("the rollout of a manifest", function () {
+  this.timeout(120_000);
+
+  it("changes one node at a time, and leaves no record", async () => {
+    const site = await Site.withFiles(3);
+    site.declare("--leader-elect=true", "--leader-elect=false", [scheduler]);
+    const { applied } = await site.settles();
+    expect(applied.map(({ kind, node }) => `${node} ${kind}`)).to.deep.equal(
+      site.nodes.flatMap((node) => [`${node} writeManifest`, `${node} settleFiles`]),
+    );
+    expect(recordsOf(site)).to.deep.equal([]);
+  });
+
+  it("takes a bad edit back, and tries it on no node until it is corrected [guard: take-back-failed-manifest]", async () => {
+    const site = await Site.withFiles(3);
+    const good = site.controlPlane;
+    breakDeclaration(site);
+    const { applied, plan } = await site.up();
+    expect(writesOf(applied)).to.deep.equal([`cp-0 ${apiServer}`, `cp-0 ${apiServer}`]);
+    expect([reasonsOf(plan), plan.problems, recordsOf(site)]).to.deep.equal([["file-rejected"], [], ["cp-0 rejected"]]);
+    expect(site.live("cp-0", apiServer)).to.contain("pki/apiserver.crt");
+
+    site.inject(edited("cp-0", scheduler, "scheduler.conf", "scheduler.cnof"));
+    expect(writesOf((await site.up()).applied)).to.deep.equal([`cp-0 ${scheduler}`]);
+    site.controlPlane = good;
+    await site.settles();
+    expect(recordsOf(site)).to.deep.equal([]);
+  });
+
+  it("takes back the edit of a single API server, and keeps a good edit of its scheduler", async () => {
+    const site = await Site.withFiles(1);
+    breakDeclaration(site);
+    site.declare("--leader-elect=true", "--leader-elect=false", [scheduler]);
+    expect(reasonsOf((await site.up()).plan)).to.deep.equal(["file-rejected"]);
+    expect(site.live("cp-0", apiServer)).to.contain("pki/apiserver.crt");
+    expect(site.live("cp-0", scheduler)).to.contain("--leader-elect=false");
+  });
+
+  it("lets the next run take back what a killed one has written", async () => {
+    const site = await Site.withFiles(1);
+    breakDeclaration(site);
+    const holder = memoryWorld(site.world);
+    await simulatedNodes(holder, { controlPlane: site.controlPlane }).apply(site.preview().steps[0]);
+    site.world = holder.read();
+    site.inject();
+    expect(reasonsOf((await site.up()).plan)).to.deep.equal(["file-rejected"]);
+    expect(site.live("cp-0", apiServer)).to.contain("pki/apiserver.crt");
+  });
+
+  it("keeps no record of a repair, which has nothing to go back to", async () => {
+    const site = await Site.withFiles(1);
+    site.inject(edited("cp-0", scheduler, "scheduler.conf", "scheduler.cnof"));
+    expect((await site.settles()).applied.map(({ kind, record }) => [kind, record])).to.deep.equal([
+      ["writeManifest", undefined],
+    ]);
+  });
+
+  it("sets the modes of a node in one step, which undo knows file by file", async () => {
+    const site = await Site.withFiles(1);
+    const paths = [kubeadmPaths.runtimeConfiguration, kubeadmPaths.kubeletConfiguration];
+    site.inject(...paths.map((path): Fault => ({ kind: "file-mode-set", node: "cp-0", path, mode: "0666" })));
+    const observations = [observeNode(site.world, "cp-0", site.controlPlane)];
+    const [step, ...others] = (await site.settles()).applied;
+    expect([others, paths.map((path) => fileAt(site.world, "cp-0", path).mode)]).to.deep.equal([[], ["0644", "0644"]]);
+    const event = { kind: "step-ended", step, outcome: { kind: "done" }, observations };
+    const changed = changedFilesOf([{ kind: "step-ended", ...changedFilesIn(event, site.controlPlane, shownSecrets) }]);
+    expect(changed.map(({ path, before }) => `${path} ${before?.mode}`)).to.have.members(
+      paths.map((path) => `${path} 0666`),
+    );
+  });
+});
