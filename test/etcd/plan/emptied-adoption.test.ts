@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { type EtcdHistory, observedViews } from "../../../src/etcd/assessment";
-import { bootstrapClusterId } from "../../../src/etcd/cluster-id";
+import { bootstrapClusterId, idsRestoredUnder, offeredRestoreNames } from "../../../src/etcd/cluster-id";
 import { identityToDeclare, originToRecord, withDeclaredIdentity } from "../../../src/etcd/plan/assess/emptied";
 import { servingClusters } from "../../../src/etcd/plan/assess/votes";
 import { planEtcd } from "../../../src/etcd/plan/plan";
@@ -57,6 +57,16 @@ describe("an etcd without Kubernetes", () => {
     const { assessment, steps, blockers } = plan(recorded, [created(justNow)]);
     expect([assessment.quorum, steps, blockers[0]?.reason]).to.deep.equal([undefined, [], "etcd-forked"]);
     expectWording(`${blockers[0]?.message}\n${blockers[0]?.nextStep}`);
+  });
+
+  it("is refused if it started empty with the ID of a restore that the state lacks [guard: trust-emptied-successor]", () => {
+    const etcd = declare(1, "systemd");
+    const [successor] = idsRestoredUnder(etcd, offeredRestoreNames(clusterId)[0]);
+    const reasonsWith = (...changes: readonly Change[]) => {
+      const views = change(healthyViews({ ...alone, clusterId: successor }, ["cp-0"]), "cp-0", bare, ...changes);
+      return planEtcd(planInput(etcd, views, { history: recorded })).blockers.map(({ reason }) => reason);
+    };
+    expect([reasonsWith(), reasonsWith(created(justNow))]).to.deep.equal([[], ["etcd-forked"]]);
   });
 
   it("is healthy with its first log, and with a log that was purged or restored", () => {

@@ -9,6 +9,7 @@ import type { EtcdDeclaration } from "../../declaration";
 import { type KubeSystem, lacksUid, uidPattern } from "../../kube-system";
 import { parseHexId } from "../../member-id";
 import type { EtcdObservation } from "../../observation";
+import { isEmptyStore } from "../adopt";
 import {
   acceptedRevision,
   ageOfDirectories,
@@ -100,7 +101,17 @@ export function whyEmptied(facts: Facts, quorum: EtcdQuorum): string | undefined
   if (lastKubeSystem !== undefined) evidence = compareUid(quorum, lastKubeSystem);
   else if (lastCreatedBySeconds !== undefined) evidence = compareCreation(facts, quorum, lastCreatedBySeconds);
   else evidence = compareWithUnusedData(facts, quorum);
+  evidence ??= compareWithRestore(facts, quorum);
   return evidence === undefined || isAgreed(facts, quorum) ? undefined : evidence;
+}
+
+/** An emptied member bootstraps with the token of the last restore. A state from before that restore would take it for its result. */
+// guard: trust-emptied-successor
+function compareWithRestore({ etcd, views, history }: Facts, quorum: EtcdQuorum): string | undefined {
+  const { id, origin } = identifyCluster(etcd, views, history);
+  if (origin !== "restored" || id !== quorum.clusterId || quorum.isRestored) return undefined;
+  const hasStartedEmpty = quorum.createdAtSeconds !== undefined || isEmptyStore(quorum.revision, 0);
+  return hasStartedEmpty ? "it has the ID of a restored cluster, but it started empty" : undefined;
 }
 
 function compareUid({ kubeSystem }: EtcdQuorum, recorded: string): string | undefined {
@@ -184,8 +195,7 @@ function isAgreed({ etcd, views, history }: Facts, quorum: EtcdQuorum): boolean 
   const { id, origin } = identifyCluster(etcd, views, history);
   const isSuccessor = id === clusterId && id !== history.lastClusterId;
   // An emptied member bootstraps with the token of the last restore, and so it can get another of that restore's IDs.
-  const isNotRestored =
-    quorum.createdAtSeconds !== undefined || (quorum.isRestored && isRestoreLeftOver(etcd, history));
+  const isNotRestored = quorum.createdAtSeconds !== undefined || !quorum.isRestored || isRestoreLeftOver(etcd, history);
   if (isSuccessor && (origin === "restored" ? !isNotRestored : history.lastClusterId !== undefined)) return true;
   if (kubeSystem?.uid === undefined && acceptedRevision(etcd, history) !== undefined) return true;
   return isAcceptedByName(etcd, quorum);
