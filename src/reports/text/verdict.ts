@@ -7,6 +7,7 @@ import type { ReportHealth } from "../report";
 import { wholeDirector } from "../run-record";
 import { hidesNode, isShellDeniedBlocker, isUnreachableBlocker, type ResultPart, type RunResult } from "../run-result";
 import { clusterDetail } from "./cluster-detail";
+import { errorClauses, resourceClauses } from "./engine-clauses";
 
 /** The exit codes that all commands share. */
 export const exitCodes = {
@@ -157,6 +158,7 @@ function stateClauses(outcome: RunOutcome, exitCode: number): readonly string[] 
     if (left > 0) return [`no fault remains; ${countText(left, "difference")} left alone`];
     return [isSingle ? `the ${noun} is in sync` : `all ${total} are in sync`];
   }
+  if (hasOnlyHeldReverts(outcome)) return ["no fault remains, only working changes"];
   const drifted = faultyNodes(outcome).map(({ name }) => name);
   if (drifted.length > 0) {
     if (isSingle) return [`${noun} ${drifted[0]} has drifted`];
@@ -165,6 +167,20 @@ function stateClauses(outcome: RunOutcome, exitCode: number): readonly string[] 
   }
   if (inSync === 0) return [`${total} ${isSingle ? "was" : "were"} not observed`];
   return [`${inSync} of ${total} ${inSync === 1 ? "is" : "are"} in sync`];
+}
+
+function hasOnlyHeldReverts({ blockers, findings, plan, steps, nodes, isPreview }: RunOutcome): boolean {
+  const faults = findings.filter(({ severity }) => severity === "fault");
+  return (
+    !isPreview &&
+    plan.length === 0 &&
+    faults.length > 0 &&
+    faults.every(({ difference }) => difference === "working-change") &&
+    blockers.length > 0 &&
+    blockers.every(({ reason }) => reason === "revert-needs-consent") &&
+    steps.every(({ outcome }) => outcome === "done") &&
+    !nodes.some(isUnobserved)
+  );
 }
 
 /** Reports why a run failed although all nodes are in sync. Returns nothing if an earlier clause of the verdict gives the reason. */
@@ -235,27 +251,6 @@ function directorClauses({ isPreview, plan, steps }: RunOutcome): readonly strin
   const all = isPreview ? plan : steps.filter(({ outcome }) => outcome === "done");
   const count = all.filter(({ where }) => where === wholeDirector).length;
   return count === 0 ? [] : [`${countText(count, "director-wide change")} ${isPreview ? "planned" : "made"}`];
-}
-
-/** Reports the first error from the engine, or from a resource that has no findings. */
-function errorClauses({ messages }: RunOutcome): readonly string[] {
-  const [first] = messages.filter(({ severity }) => severity === "error");
-  return first === undefined ? [] : [`the run failed: ${first.text.split("\n")[0]?.replace(/:$/, "")}`];
-}
-
-const planned = { create: "to create", update: "to update", replace: "to replace", delete: "to delete" } as const;
-const made = { create: "created", update: "updated", replace: "replaced", delete: "deleted" } as const;
-
-/** Counts the changed resources, for a stack that reports no nodes. */
-function resourceClauses(outcome: RunOutcome): readonly string[] {
-  const { resources, isPreview, hasSucceeded } = outcome;
-  const counts = Object.entries(isPreview ? planned : made).flatMap(([operation, word]) => {
-    const count = resources.filter((resource) => resource.operation === operation && resource.isDone).length;
-    return count === 0 ? [] : [`${countText(count, "resource")} ${word}`];
-  });
-  const errors = errorClauses(outcome);
-  const failed = errors.length > 0 || hasSucceeded ? errors : ["the run failed"];
-  return counts.length + failed.length === 0 ? ["no differences found"] : [...failed, ...counts];
 }
 
 function unreachableClauses({ blockers, noun }: RunOutcome): readonly string[] {
