@@ -2,13 +2,14 @@
 
 import { expect } from "chai";
 import { updateDeclaration } from "../../../src/control-plane/capture/declaration";
+import { planOnce } from "../../../src/control-plane/plan/planner";
 import { plannedSteps } from "../../../src/control-plane/plan/report/planned-steps";
 import { findingsOf } from "../../../src/control-plane/text/findings";
 import { mapStrings } from "../../../src/core/json";
 import { fileAt } from "../../../src/nodes/world/disk";
 import { renderFindings } from "../../../src/reports/text/result-text";
 import { recordedState } from "../../../src/runs/state/etcd-history";
-import { type Fault, observeNode } from "../../../src/simulator";
+import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
 import { declareKubeadmFiles, kubeadmPaths, withKubeadmFiles } from "../../../src/simulator/kubeadm-files";
 import { edited, reasonsOf, removed, Site, writesOf } from "./changes/site";
 
@@ -211,6 +212,49 @@ describe("the differences from the declaration", function () {
     site.controlPlane = { ...site.controlPlane, repairsOnly: false };
     await site.settles();
     for (const name of site.nodes) expect(site.live(name, "etcd")).to.contain("--snapshot-count=20000");
+  });
+
+  it("keeps the hardening of API servers that crash only because etcd has lost its quorum", async () => {
+    const site = await Site.adopted(3);
+    site.onEach(hardened);
+    for (const name of ["cp-1", "cp-2"])
+      site.inject(stop("kubelet", name), {
+        kind: "member-fault",
+        node: name,
+        fault: { kind: "etcd-killed", node: name },
+      });
+    site.inject({ kind: "containers-stopped", node });
+    site.inject();
+    await repairs(site);
+    for (const name of site.nodes) expect(site.live(name, apiServer)).to.contain("--allow-privileged=false");
+  });
+
+  it("repairs an API server that starts, and then times out without its certificate for etcd", async () => {
+    const site = await Site.adopted(1);
+    const fault = edited(node, apiServer, "--etcd-certfile=/etc/kubernetes/pki/apiserver-etcd-client.crt", "--v=0");
+    site.world = advance(injectFault(site.world, fault), 25);
+    const timeOut = (own) =>
+      own.name === apiServer ? { ...own, state: "exited", ready: false, message: "context deadline exceeded" } : own;
+    const seen = structuredClone(observeNode(site.world, node, site.controlPlane));
+    seen.containers.value.containers = seen.containers.value.containers.map(timeOut);
+    const history = { ...site.recorded, backups: [] };
+    const { steps } = planOnce({ controlPlane: site.controlPlane, observations: [seen], history });
+    expect(writesOf(steps)).to.deep.equal([`${node} ${apiServer}`]);
+  });
+
+  it("waits for a pod that is down, before it keeps a change", async () => {
+    const site = await Site.adopted(1);
+    site.inject(hardened());
+    const seen = structuredClone(observeNode(site.world, node, site.controlPlane));
+    const server = seen.containers.value.containers.find(({ name }) => name === apiServer);
+    Object.assign(server, { state: "exited", ready: false, message: "context deadline exceeded" });
+    const history = { ...site.recorded, backups: [] };
+    const { steps } = planOnce({ controlPlane: site.controlPlane, observations: [seen], history });
+    expect(steps.at(-1)).to.include({ kind: "waitForPod", pod: apiServer });
+    expect([steps.at(-1).reason, writesOf(steps)]).to.deep.equal([
+      "kube-apiserver must show whether it works with the settings on the node",
+      [],
+    ]);
   });
 
   it("does not take an outdated checkout for an edit", async () => {

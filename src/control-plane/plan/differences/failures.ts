@@ -23,8 +23,10 @@ import { valuesOf } from "./stakes";
 export interface Failures {
   /** The services and pods that fail by themselves, and not for a known cause outside their settings. */
   readonly failing: readonly string[];
-  /** The failing ones for which no cause is known at all. */
+  /** The failing ones for which no cause is known at all, and that do not blame another component. */
   readonly unexplained: readonly string[];
+  /** The pods that do not work although what they need is up, and that have yet to show whether they fail. */
+  readonly undecided: readonly string[];
   /** Component -> its last error. */
   readonly errors: ReadonlyMap<string, string>;
   /** What doctor says about the components that do not start, and about the API requests that fail. */
@@ -50,7 +52,8 @@ export function findFailures(
   const services = new Set([...Object.keys(declared.services), ...differences.flatMap(({ readers }) => readers)]);
   const components = [...new Set([...services, ...Object.keys(declared.staticPods)].map(withoutUnitSuffix))];
   const failedStarts = findFailedStarts(node, declared).map(({ service, component }) => service ?? component);
-  const since = (name: string): number => lastRepair(at, name, differences);
+  const since = (name: string): number =>
+    Math.max(lastRepair(at, name, differences), lastMemberStart(at, name, observations));
   const secondsUnready = (name: string): number =>
     isUnready(at, name, observations) ? at.nowSeconds - Math.max(since(name), readerStart(node, name) ?? 0) : 0;
   const down = components.filter(
@@ -58,9 +61,11 @@ export function findFailures(
       failedStarts.map(withoutUnitSuffix).includes(name) || (!runsPods(name) && statusOf(at, name).state === "failed"),
   );
   const slow = components.filter((name) => secondsUnready(name) >= unreadySeconds);
+  const idle = components.filter((name) => isIdle(at, name));
+  const exited = idle.filter((name) => containersOf(node, name)?.[0]?.state === "exited");
   const ofStarts = diagnose(
     at,
-    [...down, ...slow].map((name) =>
+    [...new Set([...down, ...slow, ...exited])].map((name) =>
       fault("start-failed", node.node, "it fails to start", { about: componentOfService(name) }),
     ),
   );
@@ -69,14 +74,19 @@ export function findFailures(
     .map((drift) => driftFinding(drift));
   const causesOf = (name: string) =>
     ofStarts.filter(({ about }) => about === "host" || about === componentOfService(name));
+  const mayBeOfSettings = (name: string): boolean => causesOf(name).every(({ code = "" }) => ofSettings.test(code));
+  // A pod in the kubelet's back-off still shows the error of an outage that has ended.
+  const blamesOthers = (name: string): boolean =>
+    exited.includes(name) && isAboutOthers(statusOf(at, name).problem ?? "");
   const failing = [
     ...down.filter((name) => wasTriedSince(at, name, since(name))),
     ...slow.filter((name) => secondsUnready(name) >= controlPlane.containerStartTimeoutSeconds),
-  ].filter((name) => causesOf(name).every(({ code = "" }) => ofSettings.test(code)));
+  ].filter(mayBeOfSettings);
   const hasAlarm = (answered(valueIn(node.etcd)?.alarms) ?? []).some(({ alarm }) => alarm === "NOSPACE");
   return {
     failing,
-    unexplained: failing.filter((name) => causesOf(name).length === 0),
+    unexplained: failing.filter((name) => causesOf(name).length === 0 && !blamesOthers(name)),
+    undecided: idle.filter((name) => !failing.includes(name) && mayBeOfSettings(name)),
     errors: new Map(components.map((name) => [name, lastErrorOf(at, name)])),
     ofStarts: `${textOf(ofStarts)}\n${hasAlarm ? "--quota-backend-bytes ETCD_QUOTA_BACKEND_BYTES" : ""}`,
     ofRequests: textOf([...requests, ...diagnose(at, requests)]),
@@ -105,6 +115,23 @@ function lastErrorOf(at: FileNode, name: string): string {
     ? !isOutdated
     : state === "failed" || observedService(at.node, name)?.restarts !== undefined;
   return hasFailed && !isAboutOthers(problem) ? problem : "";
+}
+
+function isIdle(at: FileNode, name: string): boolean {
+  const isDown = ["starting", "stopped"].includes(statusOf(at, name).state);
+  const isOwnPod = manifestOf(at.node, name) !== undefined && name !== (memberOf(at) ?? "etcd");
+  return isOwnPod && isDown && isWorking(at, "kubelet") && hasDependencies(at.node, name);
+}
+
+/** Returns when the last member started, by this node's clock. Until then, etcd may have had no quorum. */
+function lastMemberStart(at: FileNode, name: string, observations: readonly NodeObservation[]): number {
+  if (!isPod(at, name) || name === memberOf(at)) return 0;
+  const ages = Object.keys(at.controlPlane.etcd?.members ?? {}).flatMap((member) => {
+    const node = observedNode(observations, member);
+    const [now, start] = [valueIn(node?.host)?.timeSeconds, node && readerStart(node, memberOf({ ...at, node }) ?? "")];
+    return now === undefined || start === undefined || start > now + 60 ? [] : [now - start];
+  });
+  return Math.max(0, at.nowSeconds - Math.min(...ages));
 }
 
 /** Checks for a process that runs without serving, although what it needs is up. */

@@ -36,6 +36,7 @@ export interface NodeFaults {
   readonly faults: ReadonlyMap<Difference, Fault>;
   /** The differences that may be why their reader fails, but are no fault for certain. */
   readonly doubtful: readonly Difference[];
+  readonly undecided: Failures["undecided"];
 }
 
 type StakeOf = (change: PropertyChange, difference: Difference) => Stake;
@@ -49,6 +50,7 @@ export function findFaults(
   stakeOf: StakeOf,
 ): NodeFaults {
   const failures = findFailures(at, differences, observations);
+  const { undecided } = failures;
   const faults = new Map<Difference, Fault>();
   const open = differences.filter((difference) => !isBeingLoaded(difference));
   for (const difference of open) {
@@ -74,17 +76,17 @@ export function findFaults(
       else doubtful.push(difference);
     }
   }
-  if (faults.size > 0) return { faults, doubtful };
+  if (faults.size > 0) return { faults, doubtful, undecided };
   const isNamed = (change: PropertyChange): boolean => names(failures.ofRequests, change);
   const suspected = open.find(({ part, changes }) => part !== "attributes" && changes.some(isNamed));
-  if (suspected === undefined) return { faults, doubtful };
+  if (suspected === undefined) return { faults, doubtful, undecided };
   // The reader runs now, and may not start with only some of the flags that belong together.
   const families = suspected.changes
     .filter((change) => change.flag !== undefined && isNamed(change))
     .map((change) => familyOf(change, suspected));
   const isFaulty = (change: PropertyChange): boolean =>
     isNamed(change) || families.includes(familyOf(change, suspected));
-  return { faults: faults.set(suspected, { isFaulty, isSuspected: true }), doubtful };
+  return { faults: faults.set(suspected, { isFaulty, isSuspected: true }), doubtful, undecided };
 }
 
 function findOwnFault(difference: Difference, { errors, ofStarts, failing }: Failures): Fault | undefined {

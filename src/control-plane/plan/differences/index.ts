@@ -35,6 +35,8 @@ export interface Verdict {
   readonly refusal?: ChangeBlocker | undefined;
   /** True if the reader fails, and this may be why. */
   readonly isDoubtful?: boolean;
+  /** The readers that have yet to show whether they work with it. */
+  readonly awaited?: readonly string[];
 }
 
 export interface ClassifyFacts {
@@ -108,7 +110,7 @@ function classifyNode(
   const present = differences.filter(
     (difference) => !isNew(difference) || difference.readers.some((reader) => isFailingWithout(at, reader)),
   );
-  const { faults, doubtful } = findFaults(at, present, observations, stake);
+  const { faults, doubtful, undecided } = findFaults(at, present, observations, stake);
   const isRisky = (difference: Difference): boolean => !faults.has(difference) && riskyIn(difference).length > 0;
   const [mode, ...modes] = differences.filter((difference) => difference.part === "attributes" && isRisky(difference));
   const ofModes = mode && refuseRevert([mode, ...modes], riskyIn(mode), false, consents);
@@ -122,16 +124,17 @@ function classifyNode(
         isSuspected: fault.isSuspected,
       };
     const isWanted = edits.includes(difference) || difference.changes.some(isVersionChange);
+    const awaited = difference.part === "attributes" ? [] : difference.readers.filter((pod) => undecided.includes(pod));
     if (!isRisky(difference)) {
       if (isWanted) return { difference, kind: "edit" };
-      return { difference, kind: difference.isUntried ? "fault" : "working-change" };
+      return { difference, kind: difference.isUntried ? "fault" : "working-change", awaited };
     }
     const isDoubtful = doubtful.includes(difference);
     const refusal =
       difference.part === "attributes"
         ? ofModes
         : refuseRevert([difference], riskyIn(difference), isDoubtful, consents);
-    return { difference, kind: "working-change", isRisky: true, refusal, isDoubtful };
+    return { difference, kind: "working-change", isRisky: true, refusal, isDoubtful, awaited };
   });
 }
 

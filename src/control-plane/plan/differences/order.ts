@@ -3,8 +3,9 @@
 import { advice, inProgram, quorate, setKey } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
 import { changeReasons } from "../../../nodes/change-reasons";
+import { podWait } from "../../../nodes/steps/wait-for-pod";
 import { type Drift, differenceOf, type Plan, type PlannedDifference } from "../../control-plane-plan";
-import { isForecast, isWait, stepKey } from "../../step";
+import { isForecast, isWait, type Step, stepKey } from "../../step";
 import { declaredAt } from "../files/changes";
 import { openRecords } from "../files/components";
 import type { Verdict } from ".";
@@ -111,6 +112,10 @@ function report(plan: Plan, verdicts: readonly Verdict[], kept: readonly Verdict
     (kept.length > 0 && plan.steps.every(isForecast));
   return {
     ...plan,
+    steps: withWaits(
+      plan.steps,
+      kept.filter((own) => own.refusal !== undefined || left.includes(own)),
+    ),
     drifts: drifts.filter((drift) => !isAmong(left, drift)),
     blockers: [...plan.blockers, ...new Set(held.flatMap(({ refusal }) => refusal ?? []))],
     notes: [
@@ -123,6 +128,19 @@ function report(plan: Plan, verdicts: readonly Verdict[], kept: readonly Verdict
     ...(outdated.length > 0 && { outdatedFiles: [...(plan.outdatedFiles ?? []), ...outdated] }),
     ...(needsApiChecks && { needsApiChecks }),
   };
+}
+
+/** A run must not end by keeping a change whose reader is down. A crash loop shows its cause only after several starts. */
+function withWaits(steps: readonly Step[], lasting: readonly Verdict[]): readonly Step[] {
+  const waits = lasting.flatMap(({ difference: { at }, awaited = [] }) =>
+    awaited.map((pod) => {
+      const reason = `${pod} must show whether it works with the settings on the node`;
+      return podWait(at.controlPlane, at.node.node, pod, 3 * at.controlPlane.containerStartTimeoutSeconds, reason);
+    }),
+  );
+  const byKey = new Map<string, Step>(waits.map((wait) => [stepKey(wait), wait]));
+  const own = steps.map((step) => (isForecast(step) ? step : (byKey.get(stepKey(step)) ?? step)));
+  return [...own, ...[...byKey.values()].filter((wait) => !own.includes(wait))];
 }
 
 function isDriftOf({ difference: { at, part, subject } }: Verdict, drift: Drift): boolean {
