@@ -52,7 +52,7 @@ export function isRepaired(cause: Finding, { drifts, steps }: Plan, node: Observ
   if (code === "port-taken" && steps.some(endsOldPod)) return true;
   // A drift alone is no repair: its steps may be held back.
   if (steps.length > 0 && own.some(({ kind }) => kind === driftsOfCauses[code])) return true;
-  const changed = steps.filter((step) => step.node === where).flatMap(changedPaths);
+  const changed = steps.flatMap((step) => (step.node === where ? changedPaths(step) : []));
   const written = own.filter(isFileDrift).filter((drift) => changed.includes(drift.path));
   return changed.includes(findDisposableFile(node, cause)?.path ?? "") || isRepairedByFile(cause, written);
 }

@@ -18,7 +18,7 @@ const recordsOf = (site: Site) =>
 describe("the rollout of a manifest", function () {
   this.timeout(120_000);
 
-  it("changes one node at a time, and leaves no record", async () => {
+  it("changes one node at a time, and leaves no record [guard: hold-rollout-manifests]", async () => {
     const site = await Site.withFiles(3);
     site.declare("--leader-elect=true", "--leader-elect=false", [scheduler]);
     const { applied } = await site.settles();

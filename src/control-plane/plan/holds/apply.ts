@@ -23,6 +23,7 @@ import type { Hold, PlanHold } from "./hold";
 import {
   holdEtcdOwnedSteps,
   holdLockedNode,
+  holdRolloutManifests,
   holdSecondStart,
   holdUnsafeEnables,
   holdUnverifiedMachine,
@@ -37,6 +38,7 @@ export const applyRenewalRules = listStage([holdChainForUnreadyNodes]);
 export const applyNodeRules = listStage([
   holdLockedNode,
   holdUnverifiedMachine,
+  holdRolloutManifests,
   holdEtcdOwnedSteps,
   holdUnsafeEnables,
   holdWritersDuringRestore,

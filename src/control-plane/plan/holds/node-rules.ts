@@ -13,6 +13,8 @@ import { type Hold, noHold } from "./hold";
 interface NodeFacts extends NodeHazardFacts {
   /** Reasons to doubt that this is the declared machine, or that it is ready. */
   readonly machineBlockers: readonly Blocker[];
+  /** The pods whose manifest only the rollout may write. */
+  readonly rolloutPods?: readonly string[];
 }
 
 /** Holds all steps while another operator's script runs on the node. */
@@ -39,6 +41,18 @@ export function holdSecondStart(steps: readonly NodeStep[]): Hold {
   const starts = steps.filter(isSecondStart);
   if (!starts.some((step) => "unmasks" in step)) return { steps: starts };
   return { steps: steps.filter((step) => step.kind === "renewCertificates" && step.restarted !== undefined) };
+}
+
+/** Holds the plain write of a manifest that belongs to the rollout, and its wait unless the rollout writes it now. */
+// guard: hold-rollout-manifests
+export function holdRolloutManifests(steps: readonly NodeStep[], { rolloutPods = [] }: NodeFacts): Hold {
+  const isWritten = (pod: string) =>
+    steps.some((step) => step.kind === "writeManifest" && step.pod === pod && step.record?.state === "pending");
+  const isHeld = (step: NodeStep): boolean => {
+    if (step.kind === "waitForPod") return rolloutPods.includes(step.pod) && !isWritten(step.pod);
+    return step.kind === "writeManifest" && rolloutPods.includes(step.pod) && !step.record && !step.takesBack;
+  };
+  return { steps: steps.filter(isHeld) };
 }
 
 /** Holds the steps for etcd's own manifest and service. Only the etcd planner's steps may write or start those. */

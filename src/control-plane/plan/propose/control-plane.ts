@@ -16,7 +16,7 @@ import { planNode } from "../../../nodes/plan/steps";
 import type { NodeStep } from "../../../nodes/steps";
 import { type Blocker, type Plan, podBackOffKind } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { isAboutPod, isFileChange, isTakeBack, isWait, type Step } from "../../step";
+import { isFileChange, isWait, type Step } from "../../step";
 import { withBootCondition } from "../boot/condition";
 import { checkEtcdBoot } from "../boot/guard";
 import { type Admit, withKnownCauses } from "../causes/known-causes";
@@ -213,24 +213,19 @@ function planOne(
   ];
   const restarts = loads.filter(({ kind }) => kind !== "reloadUnits");
   const limits = { restarts, canWriteEtcd: pause.canBootEtcd && !isCovered, canBootEtcd: pause.canBootEtcd };
-  const isLeftToRollout = (step: NodeStep): boolean => {
-    if ((step.kind !== "writeManifest" && step.kind !== "waitForPod") || !files?.pods.includes(step.pod)) return false;
-    return (
-      step.kind === "writeManifest" || !writes.some((write) => !isTakeBack(write) && isAboutPod(write, name, step.pod))
-    );
-  };
   const wanted = [
     ...writes,
     ...loads.filter((step) => !restarts.includes(step)),
     ...renewals,
     ...clientRestarts,
     ...(mounts?.steps ?? []),
-    ...planNode(controlPlane, declared, observation, drifts, limits).filter((step) => !isLeftToRollout(step)),
+    ...planNode(controlPlane, declared, observation, drifts, limits),
     ...planRegistration(name, drifts, machine !== undefined, controlPlane.containerStartTimeoutSeconds),
     ...endings,
   ];
   const keptRunning = [...(files?.keptRunning ?? []), ...inputs.flatMap(({ readers }) => readers)];
-  const facts = { observation, machineBlockers, keptRunning, consents, canBootEtcd: pause.canBootEtcd, guard };
+  const [{ canBootEtcd }, rolloutPods] = [pause, files?.pods ?? []];
+  const facts = { observation, machineBlockers, keptRunning, consents, canBootEtcd, rolloutPods, guard };
   const allowed = applyNodeRules(wanted, facts);
   const guarded = (step: NodeStep) =>
     withBootCondition(step, observation, controlPlane.manifestDirectory, guard?.etcd.runner);
