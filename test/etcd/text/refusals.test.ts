@@ -269,6 +269,7 @@ describe("the refusals of the etcd scripts", () => {
       const hangs = "timeout() { return 124; }";
       expectRefusal([etcdRuns, hangs, text], "etcd is still running", { exitCode: 1, kept: "manifests" });
       expect(readdirSync(inRoot("paused"))).to.deep.equal([]);
+      expect(run([etcdRuns, hangs, text].join("\n")).stderr).to.match(/^etcd is still running.*\n$/);
     });
 
     it("fail if monit could start etcd again [guard: etcd-not-stopped-by-monit]", () => {
