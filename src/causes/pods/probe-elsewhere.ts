@@ -64,16 +64,16 @@ export const probeElsewhere: Cause = {
     }),
 };
 
-/** Checks whether a probe of etcd or a Kubernetes server asks at a port or address where the server does not listen. */
-export function missesItsServer(name: string, pod: JsonObject): boolean {
+/** Checks whether this flag makes etcd or a Kubernetes server listen at a port or address that its probes do not use. */
+export function misleadsProbe(name: string, pod: JsonObject, flag: string | undefined): boolean {
   if (usualPorts[name] === undefined && name !== "etcd") return false;
-  const server = { name, pod, flag: (flag: string) => containerFlag(pod, `--${flag}`) };
+  const server = { name, pod, flag: (own: string) => containerFlag(pod, `--${own}`) };
   const [ports, bound = "::"] = [portsOf(server), server.flag("bind-address")];
-  return probesOf(server).some(
-    ({ port, host }) =>
-      (ports.length > 0 && port !== undefined && !ports.includes(port)) ||
-      (isIP(host ?? "") !== 0 && !includesHost(["0.0.0.0", "::", host ?? ""], bound)),
-  );
+  return probesOf(server).some(({ port, host = "" }) => {
+    if (flag === "--bind-address") return isIP(host) !== 0 && !includesHost(["0.0.0.0", "::", host], bound);
+    const setsPort = flag === "--secure-port" || flag === "--listen-metrics-urls";
+    return setsPort && ports.length > 0 && port !== undefined && !ports.includes(port);
+  });
 }
 
 type Server = Pick<PodFacts, "name" | "pod" | "flag">;

@@ -7,7 +7,7 @@
 //   the reader fails, and several are at stake        only the ordinary settings
 //   the reader is stopped, or fails for other reasons nothing
 
-import { missesItsServer } from "../../../causes/pods/probe-elsewhere";
+import { misleadsProbe } from "../../../causes/pods/probe-elsewhere";
 import { objectAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { hostOfUrl } from "../../../core/url";
@@ -143,12 +143,10 @@ function isFatal(change: PropertyChange, { at, part, subject, readers }: Differe
   return isOfData || (identityFlags.some((flag) => flag === name) && !isWorking(at, member));
 }
 
-const listenerFlags: readonly unknown[] = ["--secure-port", "--bind-address", "--listen-metrics-urls"];
-
 /** The kubelet ends a container whose liveness probe keeps failing, although it may work until then. HTTP probes are anonymous. */
 function failsOwnProbe(change: PropertyChange, { node }: FileNode, pod: string): boolean {
   const live = manifestPod(node, pod) ?? {};
-  if (listenerFlags.includes(change.flag)) return missesItsServer(pod, live);
+  if (misleadsProbe(pod, live, change.flag)) return true;
   if (change.flag !== "--anonymous-auth" || valuesOf(change)[0] !== "false") return false;
   const request = objectAt(mainContainer(live, pod), "livenessProbe", "httpGet");
   return request.path !== undefined && request.httpHeaders === undefined;

@@ -1,5 +1,5 @@
-// Decides which changes to files, keys and manifests are made now. A change that cannot break anything is made at once. The others go to one node at a time,
-// broken nodes first.
+// Decides which changes to files, keys and manifests are made now. A change that cannot break anything is made at once. The others go to
+// one node at a time, broken nodes first.
 
 import type { Consents } from "../../../core/consent";
 import type { Finding } from "../../../core/finding";
