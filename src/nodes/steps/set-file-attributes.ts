@@ -22,7 +22,7 @@ export interface SetFileAttributesStep extends FileStep<"setFileAttributes">, At
   readonly others?: readonly Attributes[];
 }
 
-export function attributesIn(step: SetFileAttributesStep): readonly Attributes[] {
+function attributesIn(step: SetFileAttributesStep): readonly Attributes[] {
   return [step, ...(step.others ?? [])];
 }
 
