@@ -68,13 +68,13 @@ export const controlPlaneReasons = {
       "A declared file broke a working component on one node. Quorate put the old file back, and writes it to no other node.",
     cause:
       "The declared file has a mistake, or something else failed on that node while the change was being verified.",
-    act: "Correct the declared file, or run `quorate capture --update` to keep the live one. To try the same file again, select a node with `--node`.",
+    act: "Correct the declared file or manifest, or run `quorate capture --update` to keep the live one. To try it again, accept the printed risk.",
   },
   "file-needs-healthy-peers": {
     meaning:
       "A working component must restart to load a file. Quorate does that only while the other nodes can take over.",
     cause: "Another node could not be checked, or the same component, etcd or the API server is down there.",
-    act: "Repair or retire the other node. To restart a component other than etcd anyway, select its node with `--node`.",
+    act: "Repair or retire the other node. To restart a component other than etcd anyway, accept the printed risk.",
   },
   "file-needs-test": {
     meaning:

@@ -37,7 +37,7 @@ import { adoptLiveChanges } from "../plan/changes/adopt";
 import { findLiveChanges } from "../plan/changes/outdated";
 import type { History } from "../plan/history";
 import { guardEtcd, noHistory } from "../plan/propose/etcd";
-import { type CaptureHistory, objectToPodEdit } from "./edits";
+import { type CaptureHistory, isRejectedPod, objectToPodEdit } from "./edits";
 import { type FilesUpdate, updateFiles } from "./files";
 import { findNodeProblem } from "./health";
 import { whyEndpointIsUnchecked } from "./hosts";
@@ -107,7 +107,9 @@ export function updateDeclaration(
       const changes = podChanges(live, wanted);
       if (changes.length === 0) continue;
       const objection =
-        objectToPodEdit(observed, pod, live, wanted, history) ??
+        (isRejectedPod(declared, observations, pod)
+          ? undefined
+          : objectToPodEdit(observed, pod, live, wanted, history)) ??
         podObjection(observed, pod, file, live, declared.containerStartTimeoutSeconds) ??
         (pod === etcdPod ? memberObjection(declared, observations, history, node, live) : undefined);
       if (objection === undefined) adopted.push({ node, pod, manifest: alignPod(live, wanted), changes });

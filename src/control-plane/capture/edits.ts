@@ -3,11 +3,13 @@
 import { type JsonObject, objectAt } from "../../core/json";
 import type { PropertyChange } from "../../core/property-diff";
 import type { FileDeclaration } from "../../nodes/files/declaration";
-import { type ObservedNode, valueIn } from "../../nodes/observation";
+import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { podChanges } from "../../nodes/plan/drift";
 import { isSameSetting } from "../../nodes/plan/pod-diff";
+import type { ControlPlaneDeclaration } from "../declaration";
 import { isPodEdited, podDigest } from "../plan/changes/applied-pods";
 import { isVersionChange } from "../plan/differences/difference";
+import { isStillDeclared } from "../plan/files/manifests";
 import type { History } from "../plan/history";
 
 export type CaptureHistory = History & {
@@ -15,7 +17,20 @@ export type CaptureHistory = History & {
   readonly lastDeclared?: JsonObject;
 };
 
-/** An edit that `up` has taken back may be given up. */
+/** Checks whether `up` has taken the declared manifest back on any node. That edit may be given up on all of them. */
+export function isRejectedPod(
+  { nodes }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  pod: string,
+): boolean {
+  return Object.entries(nodes).some(([name, declared]) =>
+    valueIn(observedNode(observations, name)?.files)?.records?.some(
+      (record) =>
+        record.state !== "pending" && record.manifests?.[pod] !== undefined && isStillDeclared(record, declared),
+    ),
+  );
+}
+
 // guard: adopt-over-edit
 export function objectToPodEdit(
   node: ObservedNode,
@@ -23,11 +38,12 @@ export function objectToPodEdit(
   live: JsonObject,
   wanted: JsonObject,
   { lastApplied, lastDeclared = {} }: CaptureHistory,
-): { readonly kind: "edited" | "conflict"; readonly reason: string } | undefined {
+): { readonly kind: "edited" | "conflict" | "unobserved"; readonly reason: string } | undefined {
   const entry = lastApplied?.[node.node]?.[pod];
-  if (valueIn(node.files)?.records?.some(({ manifests }) => manifests?.[pod] !== undefined)) return undefined;
   if (isPodEdited(entry, live, wanted))
-    return { kind: "edited", reason: "its manifest in the project has an edit that `up` has not applied yet" };
+    return node.files?.kind === "unknown"
+      ? { kind: "unobserved", reason: `the records of earlier changes could not be read: ${node.files.reason}` }
+      : { kind: "edited", reason: "its manifest in the project has an edit that `up` has not applied yet" };
   const digest = podDigest(wanted);
   if (entry?.declared === undefined || entry.declared === digest || entry.former?.includes(digest)) return undefined;
   // An earlier capture has changed the project too, but the node has those changes.

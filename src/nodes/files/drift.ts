@@ -9,6 +9,8 @@ export type FileDrift = {
   readonly readers: readonly string[];
   /** The running readers that started before the file was changed. */
   readonly notLoadedBy?: readonly string[];
+  /** Set if the readers load the file again by themselves, so that the change may be in force. */
+  readonly isReloaded?: true;
 } & FileDifference;
 
 type FileDifference =

@@ -64,6 +64,12 @@ export function noteNode(observed: ObservedNode, declared: NodeDeclaration): rea
   return [
     ...noteLeftovers("empty-directory", `is empty and no manifest uses it: ${likelyCause}`, "rmdir"),
     ...noteLeftovers("staged-file", "is left over from an interrupted step; the kubelet ignores it", "rm"),
+    ...(valueIn(observed.manifests) ?? []).filter(isWorldWritable).map(({ fileName, mode }) =>
+      note("manifest-writable", node, `manifest ${fileName} has mode ${mode}, so any user can run a pod as root`, {
+        path: fileName,
+        nextStep: `in the manifest directory, run \`chmod 600 ${quoteWord(fileName)}\``,
+      }),
+    ),
     ...noteRegistration(observed),
     ...noteApi(observed),
     ...noteUnknownBootState(observed, declared),
@@ -74,6 +80,10 @@ export function noteNode(observed: ObservedNode, declared: NodeDeclaration): rea
       }),
     ),
   ];
+}
+
+export function isWorldWritable({ mode, content }: ManifestFile): boolean {
+  return content.kind === "pod" && /[2367]$/.test(mode);
 }
 
 /** Returns the declared static pods in repair order. */

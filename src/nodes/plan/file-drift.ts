@@ -38,7 +38,8 @@ export function diffFiles(node: ObservedNode, { files = {}, staticPods = {} }: N
     const attributes = changes.length === 0 ? [] : [{ kind: "file-attributes", ...subject, changes } as const];
     const content = diffContent(node, live, file);
     if (content.kind === "equal" || isLeftToWriter(node, live, file, content)) return attributes;
-    return [{ changes: [], ...content, kind: "file-differs", ...subject, notLoadedBy: notLoadedBy() }, ...attributes];
+    const loading = { notLoadedBy: notLoadedBy(), ...(isReloaded(live) && ({ isReloaded: true } as const)) };
+    return [{ changes: [], ...content, kind: "file-differs", ...subject, ...loading }, ...attributes];
   });
 }
 
@@ -162,4 +163,9 @@ export function noteLabels(node: ObservedNode, { files = {} }: NodeDeclaration):
     const nextStep = advice`if that is on purpose, run ${quorate("capture", "--update")}; otherwise run \`restorecon ${quoteWord(path)}\` on the node`;
     return [note("file-label-undeclared", node.node, cause, { path, variant: path, nextStep })];
   });
+}
+
+/** The API server reloads its structured authentication and authorization settings while it runs. */
+export function isReloaded(file: { readonly text?: string | undefined } | undefined): boolean {
+  return /\bAuth\w+Configuration\b/.test(file?.text ?? "");
 }

@@ -19,7 +19,7 @@ import { containerFlag, containersIn } from "../pod";
 import type { NodeStep } from "../steps";
 import { podWait } from "../steps/wait-for-pod";
 import type { WriteManifestStep } from "../steps/write-manifest";
-import { declaredPodIn, declaredPods, effectiveServiceState, manifestOf } from "./drift";
+import { declaredPodIn, declaredPods, effectiveServiceState, isWorldWritable, manifestOf } from "./drift";
 import { isBlockedByOldPod } from "./kept-pod";
 import { assessPodHealth, readinessProbes } from "./pod-health";
 
@@ -143,12 +143,13 @@ export function manifestWrite(
   manifest: JsonObject,
 ): Omit<WriteManifestStep, "reason"> {
   const target = { node: node.node, pod, fileName: manifestFileName(pod), manifestDirectory, archiveDirectory };
+  const old = manifestOf(node, pod);
   return {
     kind: "writeManifest",
     ...target,
     manifest,
     owner,
-    mode: manifestOf(node, pod)?.mode ?? kubeadmManifestMode,
+    mode: old === undefined || isWorldWritable(old) ? kubeadmManifestMode : old.mode,
   };
 }
 

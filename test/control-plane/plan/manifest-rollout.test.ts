@@ -1,7 +1,10 @@
 // The edit or revert of a manifest goes through the rollout of the files: one node, checked, and taken back if its pod fails.
 
 import { expect } from "chai";
+import { updateDeclaration } from "../../../src/control-plane/capture/declaration";
+import { findingsOf } from "../../../src/control-plane/text/findings";
 import { diskOf, fileAt } from "../../../src/nodes/world/disk";
+import { setManifestAttributes } from "../../../src/nodes/world/manifest-files";
 import { changedFilesIn } from "../../../src/runs/record/changed-file";
 import { shownSecrets } from "../../../src/runs/record/plan-secrets";
 import { changedFilesOf } from "../../../src/runs/undo/changed-files";
@@ -39,6 +42,11 @@ describe("the rollout of a manifest", function () {
 
     site.inject(edited("cp-0", scheduler, "scheduler.conf", "scheduler.cnof"));
     expect(writesOf((await site.up()).applied)).to.deep.equal([`cp-0 ${scheduler}`]);
+    const seen = site.nodes.map((node) => observeNode(site.world, node, site.controlPlane));
+    const { adopted } = updateDeclaration(site.controlPlane, seen, { ...site.recorded, backups: [] });
+    expect(adopted.map(({ node, pod }) => `${node} ${pod}`)).to.deep.equal(
+      site.nodes.map((node) => `${node} ${apiServer}`),
+    );
     site.controlPlane = good;
     await site.settles();
     expect(recordsOf(site)).to.deep.equal([]);
@@ -70,6 +78,22 @@ describe("the rollout of a manifest", function () {
     expect((await site.settles()).applied.map(({ kind, record }) => [kind, record])).to.deep.equal([
       ["writeManifest", undefined],
     ]);
+  });
+
+  it("notes a manifest that every user may write, and does not write it with that mode", async () => {
+    const site = await Site.withFiles(1);
+    site.world = setManifestAttributes(site.world, "cp-0", `${scheduler}.yaml`, { mode: "0666" });
+    expect(site.preview().notes.map(({ kind }) => kind)).to.include("manifest-writable");
+    site.declare("--leader-elect=true", "--leader-elect=false", [scheduler]);
+    expect(site.preview().steps[0].mode).to.equal("0600");
+  });
+
+  it("does not call a file unloaded that the API server reloads", async () => {
+    const site = await Site.withFiles(1);
+    const text = "kind: AuthorizationConfiguration\n";
+    site.inject({ kind: "file-written", node: "cp-0", path: kubeadmPaths.auditPolicy, text });
+    const finding = findingsOf(site.preview()).find(({ path }) => path === kubeadmPaths.auditPolicy);
+    expect(finding?.evidence).to.contain("may be in force already");
   });
 
   it("sets the modes of a node in one step, which undo knows file by file", async () => {

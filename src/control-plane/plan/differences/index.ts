@@ -10,6 +10,7 @@ import { observedFile } from "../../../nodes/files/readers";
 import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { observedNode } from "../../../nodes/observation";
 import { diffNode } from "../../../nodes/plan/drift";
+import { isReloaded } from "../../../nodes/plan/file-drift";
 import { controlPlaneComponents } from "../../../nodes/pod";
 import type { Comparison } from "../changes/live-changes";
 import { manifestPod } from "../changes/live-pod";
@@ -175,8 +176,8 @@ function partialRepair(
 
 /** Checks for a file whose declared content the running process is known to have. */
 function isUnloaded({ at, part, subject, readers }: Difference, { applied }: Comparison): boolean {
-  // The API server reloads its structured authentication and authorization settings. Any other pod may reload anything.
-  const isReloadable = /\bAuth\w+Configuration\b/.test(observedFile(at.node, subject)?.text ?? "");
+  // A pod that is not a Kubernetes component may reload anything.
+  const isReloadable = isReloaded(observedFile(at.node, subject));
   const mayReload = (reader: string): boolean =>
     isPod(at, reader) && (isReloadable || !controlPlaneComponents.includes(reader));
   const isKnown = (reader: string): boolean =>

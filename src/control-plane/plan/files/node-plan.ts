@@ -122,13 +122,15 @@ function planEndings(at: FileNode, records: readonly FileRecord[], verdict: Verd
       },
     ];
   };
+  const kept = records.filter(({ state }) => state === "pending");
+  const reason = kept.length > 0 ? "the change is kept" : "the node matches the declaration again";
   const steps = [
     ...settle(
       "rejected",
       "no other node may get this change",
       records.filter(({ state }) => state === "taken-back"),
     ),
-    ...settle("finished", "the change is kept", [...records.filter(({ state }) => state === "pending"), ...overruled]),
+    ...settle("finished", reason, [...kept, ...overruled]),
   ];
   return verdict.kind === "passed" ? steps : steps.map(asForecast);
 }

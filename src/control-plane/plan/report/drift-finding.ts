@@ -138,7 +138,10 @@ function fileFinding(drift: FileDrift, changesMax: number): Finding {
     kind === "file-differs" && drift.reason === undefined
       ? `${path}: ${renderChanges(drift.changes, changesMax)}`
       : describeFileDrift(drift);
-  const notLoaded = `${notLoadedBy.join(" and ")} started before this change, and ${notLoadedBy.length === 1 ? "has" : "have"} not loaded it yet`;
+  const names = notLoadedBy.join(" and ");
+  const notLoaded = drift.isReloaded
+    ? `${names} reloads this file, so the change may be in force already`
+    : `${names} started before this change, and ${notLoadedBy.length === 1 ? "has" : "have"} not loaded it yet`;
   const keys = "changes" in drift ? drift.changes.map((change) => change.path) : [];
   return fault(kind, node, cause, {
     about: componentOfService(readers[0] ?? "host"),
