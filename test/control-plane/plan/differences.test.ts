@@ -249,7 +249,8 @@ describe("the differences from the declaration", function () {
     const server = seen.containers.value.containers.find(({ name }) => name === apiServer);
     Object.assign(server, { state: "exited", ready: false, message: "context deadline exceeded" });
     const history = { ...site.recorded, backups: [] };
-    const { steps } = planOnce({ controlPlane: site.controlPlane, observations: [seen], history });
+    const { steps, blockers } = planOnce({ controlPlane: site.controlPlane, observations: [seen], history });
+    expect(blockers).to.deep.equal([]);
     expect(steps.at(-1)).to.include({ kind: "waitForPod", pod: apiServer });
     expect([steps.at(-1).reason, writesOf(steps)]).to.deep.equal([
       "kube-apiserver must show whether it works with the settings on the node",

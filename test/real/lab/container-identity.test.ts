@@ -141,7 +141,7 @@ describe("static pods with short image names and single-file mounts", function (
     const { exitCode, output } = await cluster.run("preview", "--expect-no-changes");
     expect(exitCode, output).not.to.equal(0);
     expect(output).to.contain(`kube-vip still has the former ${adminConf} mounted`);
-    expect(output).not.to.contain("scheduler.conf");
+    expect(output).not.to.contain("former /etc/kubernetes/scheduler.conf");
     await cluster.expect(0, "up", "--yes");
     await expectSameFile("kube-vip", "/mnt", adminConf);
     await expectSameFile("etcd", "/etc/kubernetes/pki/etcd", "/etc/kubernetes/pki/etcd");

@@ -97,15 +97,15 @@ function report(plan: Plan, verdicts: readonly Verdict[], kept: readonly Verdict
   const isAmong = (some: readonly Verdict[], drift: Drift): boolean => some.some((own) => isDriftOf(own, drift));
   const real = replaced.flatMap((own) => own.difference.at.drifts.filter((drift) => isDriftOf(own, drift)));
   const drifts = [...plan.drifts.filter((drift) => !isAmong(replaced, drift)), ...real];
+  // Until its reader has shown that it works, a change may still turn out to be a fault.
+  const refused = kept.filter(({ refusal, awaited = [] }) => refusal !== undefined && awaited.length === 0);
   // Nothing is changed on a cluster that is not the recorded one, whatever the operator accepts here.
-  const held = plan.etcd?.foreign ? [] : kept.filter((own) => own.refusal !== undefined && !left.includes(own));
-  const outdated = kept
-    .filter(({ refusal }) => refusal !== undefined)
-    .map(({ difference: { at, part, subject } }) =>
-      part === "manifest"
-        ? { node: at.node.node, pod: subject, setting: "manifest" }
-        : { node: at.node.node, pod: "", setting: subject },
-    );
+  const held = plan.etcd?.foreign ? [] : refused.filter((own) => !left.includes(own));
+  const outdated = refused.map(({ difference: { at, part, subject } }) =>
+    part === "manifest"
+      ? { node: at.node.node, pod: subject, setting: "manifest" }
+      : { node: at.node.node, pod: "", setting: subject },
+  );
   // Only a request shows that a peer works with the declared hosts entries, or that a difference which stays is a fault.
   const needsApiChecks =
     held.some(({ difference: { at, subject } }) => declaredAt(at, subject)?.kind === "shared") ||
