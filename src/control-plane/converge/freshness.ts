@@ -2,11 +2,9 @@
 // unless a check shows that they have not changed. The data hashes are read for all members together, and only when they are needed.
 
 import type { Clock } from "../../core/clock";
-import type { StepOutcome } from "../../core/step";
 import { largestDatabaseBytes, secondsToRead } from "../../etcd/database-size";
 import { answered, type EtcdObservation } from "../../etcd/observation";
 import { dependsOnHashes, isHashSkipped } from "../../etcd/plan/assess/hash-need";
-import { isEtcdStep } from "../../etcd/steps";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import { type SectionRequests, sectionNames, voteSections } from "../sections";
@@ -71,10 +69,6 @@ export class Freshness {
   /** Node -> the key of its voter, for the voters that had equal hashes and have voted in every round since. */
   private equal = new Map<string, string>();
   private dueAtMs = Number.NEGATIVE_INFINITY;
-  /** The node whose promotion has just compared its large database with that of an equal voter. */
-  private promoted: string | undefined;
-  /** True if a promotion stands in for the comparison at the end of the run. */
-  private wasComparedByStep = false;
 
   /** `isHashDue` is true if the next round requests the hashes. */
   constructor(
@@ -88,7 +82,6 @@ export class Freshness {
     this.wasHashRequested = this.isHashDue || isOutdated;
     if (!this.wasHashRequested) {
       const observations = await observeAll(roundSections(false));
-      this.notePromoted(observations);
       if (!lacksHashes(observations) || !this.callsForHashes(observations)) return observations;
       this.wasHashRequested = true;
     }
@@ -103,7 +96,6 @@ export class Freshness {
       this.equal = new Map(kept.map(({ node, key }) => [node, key]));
       return;
     }
-    this.promoted = undefined;
     const { quorum, hashes } = etcd?.assessment ?? {};
     const areEqual = hashes?.isCompared === true && hashes.corrupt.length === 0 && !hashes.isUndecided;
     const compared = voters.filter(({ node }) => areEqual && quorum?.nodes.includes(node));
@@ -118,37 +110,22 @@ export class Freshness {
   }
 
   /** Records a step that ran, whatever its outcome. */
-  noteStep(step: ChangeStep, outcome: StepOutcome): void {
-    if (!isEtcdStep(step)) return;
-    this.promoted = undefined;
-    this.wasComparedByStep = false;
+  noteStep({ kind, node }: ChangeStep): void {
     // A member can restart between two rounds, and may come back with other data.
-    if (step.kind === "etcdStartMember") this.equal.delete(step.node);
-    if (step.kind !== "etcdPromoteMember") return;
-    // etcd applies no writes while it hashes, so a large database is not read again right after its promotion has compared it.
-    const isProven = outcome.kind === "done" && step.databaseBytes !== undefined && this.equal.has(step.node);
-    if (isProven) this.promoted = step.subject;
+    if (kind === "etcdStartMember") this.equal.delete(node);
     // The next round will have a new voter, so do not observe without the hashes first.
-    else this.isHashDue = true;
+    if (kind === "etcdPromoteMember") this.isHashDue = true;
   }
 
   /**
    * Requests the hashes for the next round, if this round left them out and `next` needs them. Returns whether it did. `next` is the
-   * chosen step, or undefined at the end of the run: a run never reports a healthy cluster without a comparison.
+   * chosen step, or undefined at the end of the run: a run never reports a healthy cluster without hashes.
    */
   requestMissing(next: Step | undefined, observations: Observations): boolean {
-    const isNeeded = next === undefined ? !this.wasComparedByStep : sectionsNeededBy(next).includes("etcd-hash");
+    const isNeeded = next === undefined || sectionsNeededBy(next).includes("etcd-hash");
     if (!isNeeded || this.wasHashRequested || !lacksHashes(observations)) return false;
     this.isHashDue = true;
     return true;
-  }
-
-  private notePromoted(observations: Observations): void {
-    const voter = votersIn(observations).find(({ node }) => node === this.promoted);
-    if (voter === undefined) return;
-    this.equal.set(voter.node, voter.key);
-    this.promoted = undefined;
-    this.wasComparedByStep = true;
   }
 
   private callsForHashes(observations: Observations): boolean {

@@ -134,7 +134,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
     const outcome = clearance.kind === "go" ? await applyStep(nodes, run.retries.allowTime(step)) : clearance.outcome;
     onEvent({ kind: "step-ended", step, outcome, observations: seen });
     run.record(step, outcome);
-    freshness.noteStep(step, outcome);
+    freshness.noteStep(step);
     if (outcome.kind === "done" && step.kind === "etcdStartMember") await pauses.afterMemberStart(step.node, seen);
     if (outcome.kind === "done") await settling.after(step, from);
     if (isEtcdStep(step)) lastOfEtcd = { step, outcome };

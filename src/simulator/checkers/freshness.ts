@@ -57,11 +57,9 @@ export class FreshnessChecker {
     this.planned = { plan, observations };
   }
 
-  /** Checks that a run that was not cancelled ended with hashes, or with the promotion that compares a large database. */
-  checkEnd({ observations, isCancelled, applied }: ConvergeResult): void {
-    const last = applied.findLast(({ kind }) => kind.startsWith("etcd"));
-    const wasCompared = last?.kind === "etcdPromoteMember" && last.databaseBytes !== undefined;
-    if (!isCancelled && !wasCompared && lacksHashes(observations))
+  /** Checks that a run that was not cancelled ended on an observation with hashes. */
+  checkEnd({ observations, isCancelled }: ConvergeResult): void {
+    if (!isCancelled && lacksHashes(observations))
       this.report("the run ended without reading the members' data hashes");
   }
 

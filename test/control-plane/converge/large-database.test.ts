@@ -60,28 +60,6 @@ describe("a repair with a database of 8 GB", () => {
     expect([900, 4301].map(waitedAt)).to.deep.equal([900, undefined]);
   });
 
-  it("reads each member once after a promotion, unless that has not compared them", async () => {
-    const hashesAfter = async (bytes: number, outcome: object) => {
-      const broken = clusterOf(bytes, (etcd, node) => (node === "cp-2" ? stopped(wiped(etcd)) : etcd));
-      const skipped = clusterOf(bytes, (etcd) => ({ ...etcd, hash: { kind: "not-requested" } }));
-      const freshness = new Freshness(clock, true);
-      freshness.notePlan(broken.plan, await freshness.observe(async () => broken.observations));
-      freshness.noteStep(
-        broken.plan.steps.find(({ kind }) => kind === "etcdPromoteMember"),
-        outcome,
-      );
-      const requests: unknown[] = [];
-      await freshness.observe(async (sections) => {
-        requests.push(sections["etcd-hash"]);
-        return skipped.observations;
-      });
-      return requests.includes("read") || freshness.requestMissing(undefined, skipped.observations);
-    };
-    expect(await hashesAfter(largeBytes, { kind: "done" })).to.equal(false);
-    expect(await hashesAfter(largeBytes, { kind: "failed", message: "timed out" })).to.equal(true);
-    expect(await hashesAfter(1e7, { kind: "done" })).to.equal(true);
-  });
-
   it("does not hash the members once a minute, as it does with a small one", async () => {
     const hashAfter = async (bytes: number, seconds: number) => {
       const { observations, plan } = clusterOf(bytes);
