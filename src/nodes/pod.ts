@@ -2,6 +2,7 @@
 
 import { posix } from "node:path";
 import { type JsonObject, objectsAt, stringsAt, textAt } from "../core/json";
+import { memoized } from "../core/memoized";
 
 /** Returns the Pod's name, or an empty string if it has none. */
 export function podName(pod: JsonObject): string {
@@ -23,7 +24,8 @@ export function commandLineOf(container: JsonObject): readonly string[] {
 
 /** Removes repeated and trailing slashes, and dots. */
 export function cleanPath(path: string): string {
-  return posix.normalize(path).replace(/(?<=.)\/$/, "");
+  const normal = /^$|^\.|\/[./]/.test(path) ? posix.normalize(path) : path;
+  return normal.length > 1 && normal.endsWith("/") ? normal.slice(0, -1) : normal;
 }
 
 /** A volume mount of a container. */
@@ -41,27 +43,32 @@ export function mountsIn(pod: JsonObject, container: JsonObject): readonly Mount
     const volume = volumes.find(({ name }) => name === mount.name);
     const root = mount.subPathExpr ? undefined : textAt(volume, "hostPath", "path");
     const hostPath = root && cleanPath(`${root}/${textAt(mount, "subPath") ?? ""}`);
-    return [{ mountPath: cleanPath(`/${mountPath}`), hostPath }];
+    return [{ mountPath: cleanPath(mountPath.startsWith("/") ? mountPath : `/${mountPath}`), hostPath }];
   });
 }
 
-/** Maps a path inside the Pod to its path on the host. Returns undefined if no hostPath volume provides it. */
-export function hostPathOf(pod: JsonObject, path: string): string | undefined {
-  const [mount] = containersIn(pod)
+/** A nested mount hides the outer mount's files, so the longest path comes first. */
+const innermostFirst = memoized((pod: JsonObject) =>
+  containersIn(pod)
     .flatMap((container) => mountsIn(pod, container))
     .map(({ mountPath, hostPath }) => ({ at: mountPath.replace(/\/$/, ""), from: hostPath }))
-    .filter(({ at }) => path === at || path.startsWith(`${at}/`))
-    // A nested mount hides the outer mount's files, so the longest path wins.
-    .sort((a, b) => b.at.length - a.at.length);
+    .sort((a, b) => b.at.length - a.at.length),
+);
+
+/** Maps a path inside the Pod to its path on the host. Returns undefined if no hostPath volume provides it. */
+export function hostPathOf(pod: JsonObject, path: string): string | undefined {
+  const mount = innermostFirst(pod).find(({ at }) => path === at || path.startsWith(`${at}/`));
   return mount?.from === undefined ? undefined : mount.from.replace(/\/$/, "") + path.slice(mount.at.length) || "/";
 }
 
+const argumentsOf = memoized((pod: JsonObject) => containersIn(pod).flatMap(commandLineOf));
+
 /** Returns the value of `--flag=value` from the first container that has the flag, or undefined if none does. */
 export function containerFlag(pod: JsonObject, flag: string): string | undefined {
-  const arg = containersIn(pod)
-    .flatMap(commandLineOf)
-    .find((candidate) => candidate.startsWith(`${flag}=`));
-  return arg?.slice(flag.length + 1);
+  const prefix = `${flag}=`;
+  return argumentsOf(pod)
+    .find((arg) => arg.startsWith(prefix))
+    ?.slice(prefix.length);
 }
 
 /** Returns the value of a flag in etcd's arguments. As in Go, the last occurrence wins, and one dash is the same as two. */

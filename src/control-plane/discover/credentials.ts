@@ -6,6 +6,7 @@ import { issuedFault } from "../../certificates/plan/issued";
 import { isCaCertificatePath } from "../../certificates/rules";
 import type { JsonObject } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
+import { memoized } from "../../core/memoized";
 import { includesUrl } from "../../core/url";
 import { effectiveSettingsOf } from "../../etcd/effective-settings";
 import type { DeclaredFiles, FileDeclaration } from "../../nodes/files/declaration";
@@ -93,7 +94,7 @@ function readersOf(
     ...(ofKubelet.includes(path) ? ["kubelet"] : []),
     ...(runner?.kind === "systemd" && ofEtcd.includes(path) ? [runner.unit.replace(/\.service$/, "")] : []),
   ];
-  const names = pods.filter((pod) => filesOf(pod, /^(--?[\w-]+=)?(?=\/)/).includes(path)).map(podName);
+  const names = pods.filter((pod) => allFilesOf(pod).includes(path)).map(podName);
   return knownFields({ pods: orNone([...new Set(names)].sort()), services: orNone(services) });
 }
 
@@ -105,6 +106,8 @@ function filesOf(pod: JsonObject, flag: RegExp): readonly string[] {
     .flatMap((arg) => arg.replace(flag, "").split(/[,:]/))
     .flatMap((path) => hostPathOf(pod, path) ?? []);
 }
+
+const allFilesOf = memoized((pod: JsonObject) => filesOf(pod, /^(--?[\w-]+=)?(?=\/)/));
 
 function orNone<T>(list: T[] | undefined): T[] | undefined {
   return list?.length === 0 ? undefined : list;
