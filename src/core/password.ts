@@ -215,6 +215,16 @@ export function hasPassword(value: JsonValue): boolean {
   return !isEqualJson(value, withoutPasswords(value));
 }
 
+/** Undoes `withoutPasswords`, with the passwords that `source` has in the same settings. The caller must check the result. */
+export function withPasswordsOf(value: JsonValue, source: JsonValue): JsonValue {
+  const passwords = new Map<string, string[]>();
+  markPasswords(source, (text, shown) => {
+    passwords.set(shown, [...(passwords.get(shown) ?? []), text]);
+    return text;
+  });
+  return mapTexts(value, (text) => passwords.get(text)?.shift() ?? text, []);
+}
+
 /** Returns the finding with all passwords masked. Its advice stays a value unless it contains one. */
 export function findingWithoutPasswords({ nextStep, ...facts }: Finding): Finding {
   const finding = withoutPasswords(facts as JsonValue) as Finding;

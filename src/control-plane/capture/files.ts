@@ -74,6 +74,7 @@ export function updateFiles(
     files[name] = declared.files;
     const node = observedNode(observations, name);
     if (node?.files === undefined) continue;
+    if (declared.files === undefined && node.files.kind === "seen" && node.files.value.search === undefined) continue;
     const problem = declared.files === undefined ? findProblem(node) : undefined;
     const unknown = [node.files, node.certificates].find((section) => section?.kind === "unknown");
     if (unknown !== undefined) kept.push({ node: name, kind: "unobserved", reason: unknown.reason });

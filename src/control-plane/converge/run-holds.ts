@@ -5,9 +5,7 @@ import { isEqualJson, type JsonValue } from "../../core/json";
 import { isEtcdStep } from "../../etcd/steps";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
-import type { ControlPlaneDeclaration } from "../declaration";
 import { awaitsPause } from "../plan/boot/order";
-import { cannotCauseOutage, revivesKubelet } from "../plan/propose/harmless-steps";
 import {
   type ChangeStep,
   isFileChange,
@@ -20,7 +18,7 @@ import {
   stepKey,
 } from "../step";
 import type { Joiners } from "./joiners";
-import type { RolloutTracker } from "./rollout-tracker";
+import type { Turns } from "./turns";
 
 /**
  * How often one run may apply the same etcd step before it counts as looping. A repeat can be legitimate: a member may be started once
@@ -30,7 +28,6 @@ const etcdRepetitionsMax = 3;
 
 /** The current plan, and what the run has done so far. */
 interface RunFacts {
-  readonly controlPlane: ControlPlaneDeclaration;
   readonly plan: Plan;
   readonly observations: readonly NodeObservation[];
   readonly applied: readonly ChangeStep[];
@@ -40,8 +37,7 @@ interface RunFacts {
   readonly skipped: ReadonlySet<string>;
   /** Nodes whose etcd member has already been retried after a failed start. */
   readonly retried: ReadonlySet<string>;
-  readonly hasFailedRenewal: boolean;
-  readonly proofs: RolloutTracker;
+  readonly turns: Turns;
   readonly joiners: Joiners;
 }
 
@@ -62,9 +58,7 @@ const rules: readonly ((step: Step, facts: RunFacts) => RunHold | undefined)[] =
   holdForecast,
   holdSecondRetry,
   holdNeedlessRetry,
-  holdRestartAfterFailedRenewal,
-  holdWhileAnotherNodeStarts,
-  holdFailedManifest,
+  holdOutOfTurn,
   holdRepeatedJoin,
   holdRepeatedStep,
 ];
@@ -119,30 +113,12 @@ function holdNeedlessRetry(step: Step, { applied }: RunFacts): RunHold | undefin
   return wasStarted || step.retriedPods.every(wasTried) ? skipped : undefined;
 }
 
-/** If an API server does not start again after a certificate renewal, no other working API server is restarted. */
-// guard: hold-restart-after-failed-renewal
-function holdRestartAfterFailedRenewal(step: Step, facts: RunFacts): RunHold | undefined {
-  const restartsApiServer = step.kind === "renewCertificates" && step.restarted !== undefined && !step.isOfEtcd;
-  if (!facts.hasFailedRenewal || !restartsApiServer) return undefined;
-  return revivesKubelet(facts.controlPlane, step, facts.observations) ? undefined : skipped;
-}
-
-/**
- * Holds steps on other nodes until the most recently changed pod is running stably. etcd steps are not held, because that pod may need
- * etcd.
- */
-// guard: hold-while-another-node-starts
-function holdWhileAnotherNodeStarts(step: Step, facts: RunFacts): RunHold | undefined {
-  const starting = facts.proofs.next();
-  if (starting === undefined || starting.node === step.node || isEtcdStep(step)) return undefined;
-  return cannotCauseOutage(facts.controlPlane, step, facts.plan, facts.observations) ? undefined : skipped;
-}
-
-/** If a pod failed to start from its new manifest on one node, that manifest is not written on nodes where the pod still runs. */
-// guard: hold-failed-manifest
-function holdFailedManifest(step: Step, { proofs, plan, observations }: RunFacts): RunHold | undefined {
-  const message = proofs.holdBackReason(step, plan, observations);
-  return message === undefined ? undefined : { kind: "manifest-unproven", node: step.node, message };
+/** One node is changed at a time, and a change that has failed on one node is not made where its pod still runs. */
+function holdOutOfTurn(step: Step, { turns, plan }: RunFacts): RunHold | undefined {
+  const hold = turns.hold(step, plan);
+  return hold?.message === undefined
+    ? hold && skipped
+    : { kind: "manifest-unproven", node: step.node, message: hold.message };
 }
 
 /**

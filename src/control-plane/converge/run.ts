@@ -20,15 +20,14 @@ import {
 } from "../step";
 import { ApiWait } from "./api-checks";
 import { changesEtcd, disturbsClients, waitForDependents } from "./dependents";
-import { FileWait } from "./file-wait";
 import { databaseBytesIn } from "./freshness";
 import { Joiners } from "./joiners";
 import type { ConvergeOptions } from "./options";
 import { Phases } from "./phases";
 import { ProbeRetries } from "./probe-retries";
-import { RolloutTracker } from "./rollout-tracker";
 import { findRunHold } from "./run-holds";
 import { type TransientWait, TransientWaits, waitOn } from "./transient-waits";
+import { Turns } from "./turns";
 import { isBackingOffAfterEtcdRepair, LockWaits, lockWaitSeconds, Waits } from "./waits";
 
 /** No real repair needs more steps per node, apart from those for declared files: a kubeadm node has four pods and two services. */
@@ -48,15 +47,13 @@ export class Run {
   private failed: Finding[] = [];
   /** Why steps were held back in the latest round. A step that was held back earlier and is allowed now is not a failure. */
   private refused: Finding[] = [];
-  /** True if a component did not come back after a certificate renewal. Later renewals that restart an API server are then held back. */
-  private hasFailedRenewal = false;
   /** Error message for a member that started but has not joined. */
   private unjoined: string | undefined;
   private readonly givenUp = new Set<string>();
   /** The keys of failed steps that no other step depends on. */
   private readonly skipped = new Set<string>();
   private readonly retried = new Set<string>();
-  private readonly proofs: RolloutTracker;
+  private readonly turns: Turns;
   private readonly locks: LockWaits;
   private readonly joiners = new Joiners();
   private etcdChangedAtMs = Number.NEGATIVE_INFINITY;
@@ -65,7 +62,6 @@ export class Run {
   private readonly waits: Waits;
   private readonly passing: TransientWaits;
   private readonly api: ApiWait;
-  private readonly files: FileWait;
   readonly retries: ProbeRetries;
   readonly phases = new Phases();
   /** Poll interval during a wait, in milliseconds. */
@@ -81,9 +77,8 @@ export class Run {
     this.passing = new TransientWaits(this.pollMs, options.clock);
     this.retries = new ProbeRetries(probeTimeoutOf(options.controlPlane), options.clock);
     this.api = new ApiWait(options.clock);
-    this.files = new FileWait(options.controlPlane.containerStartTimeoutSeconds, options.clock);
     this.locks = new LockWaits(options.clock);
-    this.proofs = new RolloutTracker(options.controlPlane, options.clock);
+    this.turns = new Turns(options.controlPlane, options.clock);
   }
 
   /** Why the run gave up on nodes and steps, without duplicates. */
@@ -125,7 +120,7 @@ export class Run {
       return undefined;
     }
     const isEtcdUnderRepair = (plan.etcd?.chain.length ?? 0) > 0 || isWithoutQuorum(plan);
-    for (const { node, message } of this.proofs.checkProgress(observations, isEtcdUnderRepair, (node) =>
+    for (const { node, message } of this.turns.checkProgress(observations, isEtcdUnderRepair, (node) =>
       this.givenUp.has(node),
     ))
       this.giveUp(fault("pod-not-started", node, message));
@@ -142,19 +137,18 @@ export class Run {
     const [defeated] = waits;
     // Without quorum no API server can start, even with a correct manifest.
     if (isWithoutQuorum(plan)) return defeated;
-    const starting = this.proofs.next();
+    const starting = this.turns.next();
     const { etcdChangedAtMs, clientsDisturbedAtMs, givenUp } = this;
     const repairs = { etcdChangedAtMs, clientsDisturbedAtMs, givenUp };
     return starting === undefined
       ? (defeated ?? waitForDependents(plan, this.options, repairs))
-      : this.proofs.waitFor(starting);
+      : this.turns.waitFor(starting);
   }
 
   /** Returns the first step that no rule holds back, and records why the earlier ones were held. */
   private firstAllowed(plan: Plan, observations: readonly NodeObservation[]): Step | undefined {
-    const { applied, givenUp, skipped, retried, hasFailedRenewal, proofs, joiners } = this;
-    const history = { applied, givenUp, skipped, retried, hasFailedRenewal, proofs, joiners };
-    const facts = { ...history, controlPlane: this.options.controlPlane, plan, observations };
+    const { applied, givenUp, skipped, retried, turns, joiners } = this;
+    const facts = { applied, givenUp, skipped, retried, turns, joiners, plan, observations };
     this.refused = [];
     this.unjoined = undefined;
     for (const step of this.locks.defer(plan.steps)) {
@@ -189,7 +183,7 @@ export class Run {
     const hasChanged = this.applied.length > 0;
     return (
       this.passing.next(blockers, this.unjoined, hasChanged) ??
-      this.files.next(plan) ??
+      this.turns.awaitRecord(plan) ??
       this.api.next({ ...plan, blockers }, hasChanged)
     );
   }
@@ -211,7 +205,7 @@ export class Run {
 
   /** Ends a wait that cannot succeed. */
   giveUpWait(step: WaitStep, failure: Finding): void {
-    this.proofs.fail(step);
+    this.turns.fail(step);
     this.giveUpStep(step, failure);
   }
 
@@ -232,13 +226,13 @@ export class Run {
         if (disturbsClients(step)) this.clientsDisturbedAtMs.set(step.node, this.options.clock.nowMs());
         if (isEtcdStep(step)) this.joiners.note(step);
         if (changesEtcd(step)) this.etcdChangedAtMs = this.options.clock.nowMs();
-        this.proofs.note(step);
+        this.turns.note(step);
         return;
       case "interrupted":
         if (this.count(step.node) >= interruptionsMax) this.giveUp(stepFailure(step, outcome.message), step);
         return;
       case "failed":
-        this.hasFailedRenewal ||= step.kind === "renewCertificates" && step.restarted !== undefined;
+        this.turns.fail(step);
         this.giveUpStep(step, stepFailure(step, outcome.message));
         return;
       case "changed":

@@ -26,7 +26,6 @@ export function findFileFaults(
     const node = observedNode(observations, name);
     if (node === undefined) return [];
     const inputs = findMissingInputs(node, { ...declared, staticPods: podsOn(name, observations) });
-    if (declared.files === undefined) return inputs;
     const unfinished = (valueIn(node.files)?.records ?? [])
       .filter(({ state }) => state !== "rejected")
       .map(

@@ -31,7 +31,7 @@ import type { RestoreInput } from "./restore/request";
 import { RestoreStage } from "./restore/stage";
 import { AgreedPlan, type Agreement } from "./scope/agreed-plan";
 import { reportIgnored } from "./scope/leave-alone";
-import { narrowReports } from "./scope/partial-plans";
+import { narrowReports, withOwnRecords } from "./scope/partial-plans";
 
 /** Everything that one plan depends on, as plain data. */
 export interface PlannerInput extends RestoreInput {
@@ -103,7 +103,8 @@ export class Planner {
   }
 
   /** Plans from the observations of the declared nodes and of the retired nodes that have `access`. */
-  plan(observed: readonly NodeObservation[], progress: Progress = atStart): Plan {
+  plan(seen: readonly NodeObservation[], progress: Progress = atStart): Plan {
+    const observed = this.options.declares === undefined ? seen : withOwnRecords(this.options.controlPlane, seen);
     this.progress = progress;
     this.memory.observe(observed, () => this.inputFor(observed));
     const facts = this.factsFor(observed);

@@ -2,6 +2,7 @@
 
 import { renderTemplate } from "../../core/template";
 import type { FoundFile } from "../../nodes/files/observation";
+import { hasRollout } from "../../nodes/files/record";
 import type { ObservedNode } from "../../nodes/observation";
 import { fileSearchSection, fileSearchVariables } from "../../nodes/probe/file-search";
 import { type FilesRequest, filesRequest, filesVariables } from "../../nodes/probe/files-request";
@@ -9,10 +10,10 @@ import type { ControlPlaneDeclaration } from "../declaration";
 import { declareCredentials } from "../discover/credentials";
 import type { SectionScript } from "./session-script";
 
-/** Returns undefined if the node has no `files`. */
+/** Returns undefined if the node has neither `files` nor static pods. The section also reads the records of changes to manifests. */
 export function filesRequestOf({ nodes }: ControlPlaneDeclaration, node: string): FilesRequest | undefined {
   const declared = nodes[node];
-  return declared?.files === undefined ? undefined : filesRequest(declared);
+  return declared !== undefined && hasRollout(declared) ? filesRequest(declared) : undefined;
 }
 
 export function declaredFilesSections(controlPlane: ControlPlaneDeclaration, node: string): readonly SectionScript[] {

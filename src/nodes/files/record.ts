@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { z } from "zod";
 import { isJsonObject, type JsonObject } from "../../core/json";
+import type { NodeDeclaration } from "../declaration";
 import { seconds } from "../managers/service-manager";
 
 /** The fields that the planner sets. They are stored as JSON, and must not contain credentials. */
@@ -30,6 +31,11 @@ export const fileRecordSchema = noteSchema.extend({
 
 export type FileRecord = z.infer<typeof fileRecordSchema>;
 export type FileRecordNote = Readonly<z.infer<typeof noteSchema>>;
+
+/** Checks whether the node declares anything whose change leaves a record. */
+export function hasRollout({ files, staticPods }: Pick<NodeDeclaration, "files" | "staticPods">): boolean {
+  return files !== undefined || Object.keys(staticPods).length > 0;
+}
 
 export function recordDirectory(archiveDirectory: string): string {
   return `${archiveDirectory}/pending`;

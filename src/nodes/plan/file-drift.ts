@@ -68,7 +68,7 @@ export function withoutWriters(declared: NodeDeclaration): NodeDeclaration {
 /** Returns why the declared files are not fully known. Such a node is never in sync. */
 export function unreadFiles(node: ObservedNode, { files = {} }: NodeDeclaration): readonly string[] {
   const paths = comparedPaths(files);
-  if (paths.length === 0) return [];
+  if (paths.length === 0) return node.files?.kind === "unknown" ? [`the records of changes: ${node.files.reason}`] : [];
   if (node.files?.kind !== "seen") return [`the declared files: ${node.files?.reason ?? "they were not observed"}`];
   const unknown = node.files.value.files.filter((live) => {
     const file = entryFor(files, live.path)?.[1];

@@ -33,8 +33,10 @@ export function copyFiles(
   plan: Plan,
 ): World {
   const declared = controlPlane.nodes[node.node]?.files;
-  if (declared === undefined || node.kind !== "observed" || node.files?.kind !== "seen") return world;
+  if (node.kind !== "observed" || node.files?.kind !== "seen") return world;
   const { files, records = [], readers: units } = node.files.value;
+  if (declared === undefined)
+    return records.length === 0 ? world : withDisk(world, node.node, { records: byPath(records) });
   const names = [...new Set(Object.values(declared).flatMap(readersOf))];
   const readers = Object.fromEntries(names.map((name) => [name, copyReader(node, declared, name, plan)]));
   const stale = units

@@ -10,6 +10,7 @@ import {
 import { checkedMove } from "../../control-plane/plan/machines/moved-machine";
 import { etcdRunnerKinds, podNameOf } from "../../etcd/runners";
 import type { NodeDeclaration } from "../../nodes/declaration";
+import { hasRollout } from "../../nodes/files/record";
 import { managers } from "../../nodes/managers";
 import {
   type ContainerObservation,
@@ -63,7 +64,7 @@ export function observeNode(
     return reason === undefined ? value() : unknown(reason);
   };
   const bare = observeBareMember(world, name, controlPlane);
-  const files = controlPlane?.nodes[name]?.files ?? {};
+  const declared = controlPlane?.nodes[name];
   const directory = controlPlane && declaredDirectory(controlPlane, name);
   const isMember = controlPlane?.etcd?.members[name] !== undefined;
   return {
@@ -84,7 +85,8 @@ export function observeNode(
       ? {}
       : { etcdData: section("etcdData", () => observeEtcdData(useDirectory(world, name, directory), name)) }),
     ...(isMember ? { etcd: observeMember(world, name, timeoutSeconds, directory) } : {}),
-    ...(Object.keys(files).length > 0 && { files: section("files", () => seen(observeFiles(world, name, files))) }),
+    ...(declared !== undefined &&
+      hasRollout(declared) && { files: section("files", () => seen(observeFiles(world, name, declared.files ?? {}))) }),
     residue: section("residue", () => seen(observeResidue(node))),
     ...(controlPlane === undefined || !observesCertificates(controlPlane, name) || node.certificates === undefined
       ? {}

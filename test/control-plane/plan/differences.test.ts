@@ -242,6 +242,22 @@ describe("the differences from the declaration", function () {
     expect(writesOf(steps)).to.deep.equal([`${node} ${apiServer}`]);
   });
 
+  it("blames no setting for a crash while the quorum depends on members that it cannot see", async () => {
+    const site = await Site.adopted(3);
+    site.world = advance(injectFault(site.world, hardened()), 60);
+    const [own, ...peers] = site.nodes.map((name) => structuredClone(observeNode(site.world, name, site.controlPlane)));
+    const server = own.containers.value.containers.find(({ name }) => name === apiServer);
+    Object.assign(server, { state: "exited", ready: false, attempt: 4, message: "exit status 1" });
+    const kindWith = (others) =>
+      planOnce({
+        controlPlane: site.controlPlane,
+        observations: [own, ...others],
+        history: { ...site.recorded, backups: [] },
+      }).differences[0].kind;
+    const unseen = peers.map((peer) => ({ ...peer, kind: "unreachable", level: "timeout", message: "no answer" }));
+    expect([peers, [peers[0], unseen[1]], unseen].map(kindWith)).to.deep.equal(["fault", "fault", "working-change"]);
+  });
+
   it("waits for a pod that is down, before it keeps a change", async () => {
     const site = await Site.adopted(1);
     site.inject(hardened());
@@ -272,7 +288,11 @@ describe("the differences from the declaration", function () {
 
   it("suspects its own edit of a failure, and goes back from it without consent", async () => {
     const site = await Site.adopted(1);
+    site.declarePassword(apiServer, "0ld-passw0rd");
+    await site.settles();
     const old = site.controlPlane;
+    // The old password is in no record, so this edit cannot be taken back.
+    site.declarePassword(apiServer, "n3w-passw0rd");
     site.declare("pki/apiserver.crt", "pki/apiserver.ctr", [apiServer]);
     site.declare("--allow-privileged=true", "--allow-privileged=false", [apiServer]);
     const [suspect] = (await site.up()).plan.notes;

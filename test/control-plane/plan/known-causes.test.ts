@@ -161,8 +161,7 @@ describe("a pod that has crashed on an invalid file", () => {
   it("is retried once in a run [guard: hold-needless-retry]", () => {
     const plan = planControlPlane(declaration, [crashed(2)]);
     const [step] = plan.steps;
-    const proofs = { next: () => undefined, holdBackReason: () => undefined };
-    const facts = { plan, proofs, givenUp: new Set(), skipped: new Set() };
+    const facts = { plan, turns: { hold: () => undefined }, givenUp: new Set(), skipped: new Set() };
     expect(findRunHold(step, { ...facts, applied: [] })).to.equal(undefined);
     expect(findRunHold(step, { ...facts, applied: [step] })).to.deep.equal({ kind: "skipped" });
   });

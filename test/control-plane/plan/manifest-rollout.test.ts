@@ -5,6 +5,7 @@ import { updateDeclaration } from "../../../src/control-plane/capture/declaratio
 import { findingsOf } from "../../../src/control-plane/text/findings";
 import { diskOf, fileAt } from "../../../src/nodes/world/disk";
 import { setManifestAttributes } from "../../../src/nodes/world/manifest-files";
+import { nodeOf, withNode } from "../../../src/nodes/world/node-world";
 import { changedFilesIn } from "../../../src/runs/record/changed-file";
 import { shownSecrets } from "../../../src/runs/record/plan-secrets";
 import { changedFilesOf } from "../../../src/runs/undo/changed-files";
@@ -70,6 +71,72 @@ describe("the rollout of a manifest", function () {
     site.inject();
     expect(reasonsOf((await site.up()).plan)).to.deep.equal(["file-rejected"]);
     expect(site.live("cp-0", apiServer)).to.contain("pki/apiserver.crt");
+  });
+
+  it("takes an edit back on a node without declared files, and keeps its password out of the record", async () => {
+    const site = await Site.adopted(1);
+    site.declarePassword(apiServer, "0ld-passw0rd");
+    await site.settles();
+    breakDeclaration(site);
+    expect(reasonsOf((await site.up()).plan)).to.deep.equal(["file-rejected"]);
+    expect(site.live("cp-0", apiServer)).to.contain("pki/apiserver.crt");
+    expect(JSON.stringify(nodeOf(site.world, "cp-0").manifests)).to.contain("0ld-passw0rd");
+    expect(JSON.stringify(diskOf(site.world, "cp-0").records))
+      .to.contain("DB_PASSWORD")
+      .and.not.to.contain("passw0rd");
+    expect((await site.up()).applied).to.deep.equal([]);
+  });
+
+  it("makes a change without a record wait until another node's record is settled", async () => {
+    const site = await Site.adopted(3);
+    site.declarePassword(apiServer, "0ld-passw0rd");
+    await site.settles();
+    const { nodes } = site.controlPlane;
+    site.declare("--leader-elect=true", "--leader-elect=false", [scheduler]);
+    const first = site.controlPlane.nodes["cp-0"];
+    site.controlPlane = { ...site.controlPlane, nodes };
+    site.declarePassword(apiServer, "n3w-passw0rd");
+    site.controlPlane = { ...site.controlPlane, nodes: { ...site.controlPlane.nodes, "cp-0": first } };
+    expect((await site.settles()).applied.map(({ kind, node }) => `${node} ${kind}`)).to.deep.equal([
+      "cp-0 writeManifest",
+      "cp-0 settleFiles",
+      "cp-1 writeManifest",
+      "cp-2 writeManifest",
+    ]);
+  });
+
+  it("writes no edit while the records cannot be read", async () => {
+    const site = await Site.adopted(1);
+    breakDeclaration(site);
+    await site.up();
+    site.world = withNode(site.world, "cp-0", { unseen: { files: "timed out" } });
+    const { applied, plan } = await site.up();
+    expect([applied, reasonsOf(plan)]).to.deep.equal([[], ["observation-unknown"]]);
+  });
+
+  for (const node of ["cp-0", "cp-1"])
+    it(`repairs a manifest on ${node} without the edit that cp-0 has rejected [guard: repair-with-rejected-edit]`, async () => {
+      const site = await Site.adopted(3);
+      breakDeclaration(site);
+      await site.up();
+      const removed: Fault = { kind: "manifest-removed", node, fileName: `${apiServer}.yaml` };
+      for (const fault of [edited(node, apiServer, "pki/sa.pub", "pki/sa.pbu"), removed]) {
+        site.inject(fault);
+        const { applied, plan } = await site.up();
+        expect([writesOf(applied), plan.problems]).to.deep.equal([[`${node} ${apiServer}`], []]);
+        expect(site.live(node, apiServer)).to.contain("pki/apiserver.crt").and.to.contain("pki/sa.pub");
+        expect(new Set(reasonsOf(plan))).to.deep.equal(new Set(["file-rejected"]));
+      }
+    });
+
+  it("leaves a rejected edit alone in a run that only repairs, which succeeds", async () => {
+    const site = await Site.withFiles(3);
+    breakDeclaration(site);
+    await site.up();
+    site.controlPlane = { ...site.controlPlane, repairsOnly: true };
+    site.inject(edited("cp-1", scheduler, "scheduler.conf", "scheduler.cnof"));
+    expect(writesOf((await site.settles()).applied)).to.deep.equal([`cp-1 ${scheduler}`]);
+    expect(recordsOf(site)).to.deep.equal(["cp-0 rejected"]);
   });
 
   it("keeps no record of a repair, which has nothing to go back to", async () => {

@@ -5,6 +5,7 @@ import { childPath, type PropertyChange } from "../../../core/property-diff";
 import { type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { diffFile } from "../../../nodes/files/formats";
 import { observedFile } from "../../../nodes/files/readers";
+import type { FileRecord } from "../../../nodes/files/record";
 import { versionedImage } from "../../../nodes/image";
 import { valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
@@ -69,17 +70,22 @@ function ofFile(at: FileNode, drift: FileDrift): readonly Difference[] {
 
 /** The rollout has taken such a manifest back, or handles it together with a file. */
 function isInRollout(at: FileNode, pod: string): boolean {
-  const ofFiles = (valueIn(at.node.files)?.records ?? []).filter(({ path }) => path !== manifestPathOf(at, pod));
-  return (
-    isTakenBack(at, pod) ||
-    ofFiles.some((record) => record.manifests?.[pod] !== undefined && isStillDeclared(record, at.declared))
+  return bindingRecords(at).some((record) =>
+    record.path === manifestPathOf(at, pod) ? isTakenBack(at, pod) : record.manifests?.[pod] !== undefined,
   );
 }
 
 /** The refusal of a rejected file covers such a difference. */
-function wasTakenBack({ node, declared }: FileNode, path: string): boolean {
-  const record = valueIn(node.files)?.records?.find((own) => own.path === path);
-  return record !== undefined && record.state !== "pending" && isStillDeclared(record, declared);
+function wasTakenBack(at: FileNode, path: string): boolean {
+  return bindingRecords(at).some((record) => record.path === path && record.state !== "pending");
+}
+
+/** A run that only repairs leaves a rejected edit alone, like any other. */
+function bindingRecords({ node, declared, controlPlane }: FileNode): readonly FileRecord[] {
+  return (valueIn(node.files)?.records ?? []).filter(
+    (record) =>
+      isStillDeclared(record, declared) && !(controlPlane.repairsOnly === true && record.state === "rejected"),
+  );
 }
 
 /** Splits a section that only one side has into its settings. */

@@ -126,11 +126,15 @@ function isIdle(at: FileNode, name: string): boolean {
 /** Returns when the last member started, by this node's clock. Until then, etcd may have had no quorum. */
 function lastMemberStart(at: FileNode, name: string, observations: readonly NodeObservation[]): number {
   if (!isPod(at, name) || name === memberOf(at)) return 0;
-  const ages = Object.keys(at.controlPlane.etcd?.members ?? {}).flatMap((member) => {
+  const members = Object.keys(at.controlPlane.etcd?.members ?? {});
+  const ages = members.flatMap((member) => {
     const node = observedNode(observations, member);
     const [now, start] = [valueIn(node?.host)?.timeSeconds, node && readerStart(node, memberOf({ ...at, node }) ?? "")];
     return now === undefined || start === undefined || start > now + 60 ? [] : [now - start];
   });
+  const unseen = members.filter((member) => valueIn(observedNode(observations, member)?.etcd) === undefined);
+  // A member that cannot be seen may have just brought the quorum back.
+  if (unseen.length > 0 && 2 * ages.length <= members.length) return at.nowSeconds;
   return Math.max(0, at.nowSeconds - Math.min(...ages));
 }
 

@@ -5,9 +5,10 @@ import { entryDigest } from "../../../nodes/files/tree/checksums";
 import type { LastApplied } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
 import { liveDigest, neverAppliedKey } from "../changes/applied-files";
-import { isPodEdited, podDigest } from "../changes/applied-pods";
+import { isPodEdited } from "../changes/applied-pods";
 import { manifestPod } from "../changes/live-pod";
 import { declaredAt } from "../files/changes";
+import { hasOldManifest } from "../files/manifests";
 import type { Difference } from "./difference";
 
 /**
@@ -38,11 +39,10 @@ export function isEdit(difference: Difference, applied: LastApplied | undefined)
 }
 
 /** Checks whether `up` itself has put the live manifest or file there, by taking an earlier edit back. */
-function wasPutBack({ at: { node }, part, subject, changedAtSeconds = Infinity }: Difference): boolean {
-  const records = valueIn(node.files)?.records?.filter(({ state }) => state !== "pending") ?? [];
-  return records.some(({ path, writtenAtSeconds, manifests }) => {
-    if (part === "content") return path === subject && changedAtSeconds <= writtenAtSeconds + 1;
-    const old = part === "manifest" ? manifests?.[subject]?.old : undefined;
-    return old !== undefined && podDigest(old) === podDigest(manifestPod(node, subject) ?? {});
+function wasPutBack({ at, part, subject, changedAtSeconds = Infinity }: Difference): boolean {
+  const records = valueIn(at.node.files)?.records?.filter(({ state }) => state !== "pending") ?? [];
+  return records.some((record) => {
+    if (part === "content") return record.path === subject && changedAtSeconds <= record.writtenAtSeconds + 1;
+    return part === "manifest" && hasOldManifest(at, subject, record);
   });
 }

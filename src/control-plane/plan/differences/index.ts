@@ -1,7 +1,7 @@
 // Classifies each difference as a fault, an edit or a working change. `up` repairs the faults first, then applies the edits, and reverts
 // the working changes that have no risk.
 
-import type { JsonObject } from "../../../core/json";
+import { isJsonObject, type JsonObject } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { isManifestDrift } from "../../../nodes/drift";
@@ -21,6 +21,7 @@ import { type Fault, findFaults } from "./faults";
 import { isEdit } from "./history";
 import { withProtectiveFlags } from "./lost-manifests";
 import { repairPod, repairSyntax, repairText } from "./partial-repair";
+import { withoutRejectedEdit } from "./rejected-edits";
 import { isProvenByPeer, type RiskyChange, refuseRevert } from "./reverts";
 import { type Stake, stakeOf } from "./stakes";
 
@@ -60,8 +61,9 @@ export function classify(comparison: Comparison, facts: ClassifyFacts): readonly
   const lost = nodes.flatMap((at) =>
     at.drifts.filter(isManifestDrift).flatMap(({ kind, pod }): readonly Verdict[] => {
       if (kind === "manifest-differs" || facts.isRefused(at.node.node, pod)) return [];
-      const repair =
+      const kept =
         facts.heldPods.get(`${at.node.node} ${pod}`) ?? withProtectiveFlags(at, pod, held, nodes, observations);
+      const repair = withoutRejectedEdit(at, pod, kept ?? at.declared.staticPods[pod] ?? {}, nodes) ?? kept;
       const difference: Difference = {
         at,
         part: "manifest",
@@ -117,13 +119,12 @@ function classifyNode(
   const ofModes = mode && refuseRevert([mode, ...modes], riskyIn(mode), false, consents);
   return differences.map((difference): Verdict => {
     const fault = faults.get(difference);
-    if (fault !== undefined)
-      return {
-        difference,
-        kind: "fault",
-        repair: partialRepair(difference, fault, riskyIn),
-        isSuspected: fault.isSuspected,
-      };
+    if (fault !== undefined) {
+      const partial = partialRepair(difference, fault, riskyIn);
+      const pod = difference.part === "manifest" ? (partial ?? at.declared.staticPods[difference.subject]) : undefined;
+      const repair = (isJsonObject(pod) && withoutRejectedEdit(at, difference.subject, pod, nodes)) || partial;
+      return { difference, kind: "fault", repair, isSuspected: fault.isSuspected };
+    }
     const isWanted = edits.includes(difference) || difference.changes.some(isVersionChange);
     const awaited = difference.part === "attributes" ? [] : difference.readers.filter((pod) => undecided.includes(pod));
     if (!isRisky(difference)) {

@@ -126,6 +126,10 @@ export function hasLostPeers(at: FileNode, pod: string, nodes: readonly FileNode
   return peers.length > 0 && !peers.some((peer) => peer !== undefined && isWorking(peer, pod));
 }
 
+export function worksOnPeers(pods: readonly string[], nodes: readonly FileNode[]): boolean {
+  return nodes.every((peer) => pods.every((pod) => !isPod(peer, pod) || isWorking(peer, pod)));
+}
+
 export function statusOf(at: FileNode, component: string): ComponentStatus {
   if (apiChecks.includes(component)) return checkStatus(at.node, component);
   if (component === memberOf(at)) return memberStatus(at, component);

@@ -3,7 +3,7 @@
 
 import { posix } from "node:path";
 import { isEqualJson, type JsonObject, sortKeys } from "../../../core/json";
-import { hasPassword } from "../../../core/password";
+import { withoutPasswords, withPasswordsOf } from "../../../core/password";
 import { leaderElectedPods } from "../../../nodes/api/checks";
 import { apiResultsOf } from "../../../nodes/api/failures";
 import { manifestFileName, type NodeDeclaration } from "../../../nodes/declaration";
@@ -30,9 +30,10 @@ export function changingManifests(at: FileNode, readers: readonly string[]): Non
   const pods = readers.filter((pod) => hasManifestDrift(at, pod) && isWorking(at, pod));
   return Object.fromEntries(
     pods.map((pod) => {
-      const old = revertibleManifest(at, pod);
+      const live = revertibleManifest(at, pod);
+      const old = live && (withoutPasswords(live) as JsonObject);
       const fits = old && Buffer.byteLength(JSON.stringify(old)) * pods.length <= storedLengthMax;
-      const isKept = fits && !hasPassword(old);
+      const isKept = fits && isEqualJson(unmasked(at, pod, old), live);
       return [pod, { digest: digestOf(at.declared, pod), ...(isKept && { old }) }];
     }),
   );
@@ -44,6 +45,19 @@ function revertibleManifest({ node, declared }: FileNode, pod: string) {
   if (content?.kind !== "pod" || isEtcdPod(content.pod)) return undefined;
   const wanted = guardedSettingsOf(declared.staticPods[pod] ?? {}, pod);
   return isEqualJson(guardedSettingsOf(content.pod, pod), wanted) ? content.pod : undefined;
+}
+
+/** A record holds no password, so the old manifest gets those of the declared one. */
+export function unmasked({ declared }: FileNode, pod: string, old: JsonObject): JsonObject {
+  return withPasswordsOf(old, declared.staticPods[pod] ?? {}) as JsonObject;
+}
+
+/** Checks whether the node has the old manifest of a record. */
+export function hasOldManifest({ node }: FileNode, pod: string, { manifests }: FileRecord): boolean {
+  const old = manifests?.[pod]?.old;
+  return (
+    old !== undefined && podDigest(old) === podDigest(withoutPasswords(manifestPod(node, pod) ?? {}) as JsonObject)
+  );
 }
 
 /** Checks whether the declaration that caused the recorded change still stands. */
@@ -110,9 +124,8 @@ export function manifestChanges(
 /** Checks whether the node has its old manifest again, after the declared one has failed. */
 export function isTakenBack(at: FileNode, pod: string): boolean {
   const record = valueIn(at.node.files)?.records?.find(({ path }) => path === manifestPathOf(at, pod));
-  const old = record?.manifests?.[pod]?.old;
-  if (record === undefined || old === undefined || record.state === "pending") return false;
-  return isStillDeclared(record, at.declared) && podDigest(old) === podDigest(manifestPod(at.node, pod) ?? {});
+  if (record === undefined || record.state === "pending") return false;
+  return isStillDeclared(record, at.declared) && hasOldManifest(at, pod, record);
 }
 
 /** Checks whether the node has the manifest that the record is for. */
@@ -133,7 +146,7 @@ export function planManifestTakeBack(at: FileNode, records: readonly FileRecord[
 }
 
 export function takingBack(at: FileNode, pod: string, old: JsonObject, cause: string | undefined): WriteManifestStep {
-  const write = manifestWrite(at.controlPlane, at.declared, at.node, pod, old);
+  const write = manifestWrite(at.controlPlane, at.declared, at.node, pod, unmasked(at, pod, old));
   return { ...write, reason: `taking back the change: ${cause}`, takesBack: true };
 }
 

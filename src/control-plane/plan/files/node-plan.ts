@@ -108,7 +108,8 @@ function justRepaired(at: FileNode): readonly Written[] {
 function planEndings(at: FileNode, records: readonly FileRecord[], verdict: Verdict): readonly NodeStep[] {
   const isOverruled = ({ state, digest, path }: FileRecord) =>
     state === "rejected" && digest === configurationDigest(at.declared) && !hasDriftAt(at, path);
-  const overruled = (valueIn(at.node.files)?.records ?? []).filter(isOverruled);
+  // A run that only repairs compares a rejected manifest with itself.
+  const overruled = at.controlPlane.repairsOnly ? [] : (valueIn(at.node.files)?.records ?? []).filter(isOverruled);
   const settle = (as: "finished" | "rejected", reason: string, settled: readonly FileRecord[]): readonly NodeStep[] => {
     if (settled.length === 0) return [];
     const place = { node: at.node.node, archiveDirectory: at.controlPlane.archiveDirectory };

@@ -9,7 +9,7 @@ import { observedFile, observedService, observedUnit, readerStart, readersOf } f
 import { valueIn } from "../../../nodes/observation";
 import { isAlteredProgram, unreadFiles } from "../../../nodes/plan/file-drift";
 import { aboutNode, type Blocker } from "../../control-plane-plan";
-import { declaredAt, isEncryptionFile } from "./changes";
+import { declaredAt, isEncryptionFile, readersAt, valuable } from "./changes";
 import {
   type FileChange,
   type FileNode,
@@ -17,11 +17,13 @@ import {
   isPod,
   isWorking,
   memberOf,
+  openRecords,
   runsPods,
   statusOf,
 } from "./components";
 import { hasDriftAt, isStillDeclared, podAt } from "./manifests";
 import { isMissingInput } from "./missing-inputs";
+import { isUnloaded } from "./verification";
 
 export function unreadBlockers({ node, declared }: Pick<FileNode, "node" | "declared">): readonly Blocker[] {
   return unreadFiles(node, declared).map((what) => ({
@@ -192,9 +194,26 @@ function movedDataOf({ node, controlPlane }: FileNode): string | undefined {
   return etcd && member && findMovedData(etcd, member.name);
 }
 
-export type Restart = Pick<FileChange, "path" | "readers" | "restart" | "atRisk">;
+type Restart = Pick<FileChange, "path" | "readers" | "restart" | "atRisk">;
 
-/** Refuses to restart a working reader while another node could not take over, or may already have failed with the same file. */
+/** Returns the restarts for the files that are already written. A peer may have failed since. */
+export function dueRestarts(at: FileNode): readonly Restart[] {
+  const pending = openRecords(at).filter(({ state }) => state === "pending");
+  return pending.map(({ path, restart, worked }) => ({
+    path,
+    readers: readersAt(at, path),
+    restart: restart.filter((reader) => isUnloaded(at, pending, reader)),
+    atRisk: valuable(
+      at,
+      worked.filter((name) => isWorking(at, name)),
+    ),
+  }));
+}
+
+/**
+ * Refuses to restart a working reader while another node could not take over, or may already have failed with the same file. For a
+ * manifest, the gate can tell both.
+ */
 // guard: restart-reader-without-peers
 export function refuseWithoutPeers(
   at: FileNode,
@@ -205,7 +224,7 @@ export function refuseWithoutPeers(
   const { path, atRisk } = change;
   // A pod that is recreated only as a test needs no peer.
   const restart = change.restart.filter((name) => !isPod(at, name) || change.readers.includes(name));
-  if (!restart.some((reader) => atRisk.includes(reader))) return undefined;
+  if (podAt(at, path) !== undefined || !restart.some((reader) => atRisk.includes(reader))) return undefined;
   const where = at.node.node;
   const member = memberOf(at);
   const vital = atRisk.filter((name) => restart.includes(name) || name === member || name === "kube-apiserver");

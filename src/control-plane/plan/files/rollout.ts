@@ -24,6 +24,7 @@ import {
   memberOf,
   openRecords,
   statusOf,
+  worksOnPeers,
 } from "./components";
 import { awaitsRestore } from "./during-restore";
 import { noteNewerFiles } from "./loaded";
@@ -31,9 +32,9 @@ import { awaitsApiServers } from "./manifests";
 import { changesOfMember, comingQuota, refuseMemberSettings } from "./member-settings";
 import { forecastChanges, type NodeFileSteps, planNodeFiles } from "./node-plan";
 import {
+  dueRestarts,
   lostPrograms,
   packageBlockers,
-  type Restart,
   refuseRejected,
   refuseUnloadable,
   refuseWithoutKeys,
@@ -41,7 +42,6 @@ import {
   unreadBlockers,
 } from "./refusals";
 import { noTrials, planTrials, type Trials } from "./untested";
-import { isUnloaded } from "./verification";
 import { refuseMemberEntry } from "./without-restart";
 
 export interface FileLimits {
@@ -89,12 +89,11 @@ export interface NodeFilePlan extends NodeFileSteps {
 
 export type FilePlans = Readonly<Record<string, NodeFilePlan | undefined>>;
 
-/** Returns the plan of each observed node that declares files. */
+/** Returns the plan of each observed node that declares files, or whose records were read. */
 export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFacts): FilePlans {
-  if (Object.values(controlPlane.nodes).every(({ files }) => files === undefined)) return {};
   const nodes = fileNodes(controlPlane, facts.observations, (name) => facts.drifts[name] ?? []);
   const ordered = nodes
-    .filter(({ declared }) => declared.files !== undefined)
+    .filter(({ declared, node }) => (declared.files ?? node.files) !== undefined)
     .sort((a, b) => rankOf(a) - rankOf(b) || (a.node.node < b.node.node ? -1 : 1));
   const ignored = new IgnoredParts(controlPlane);
   const isManaged = (node: string, path: string): boolean =>
@@ -102,9 +101,12 @@ export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFact
   const scope = { isManaged, isSelected: (at: FileNode) => isSelected(at, facts), consents: facts.consents };
   const trials = facts.isUndo === true ? noTrials : planTrials(ordered, facts.lastApplied, scope);
   const candidates = ordered.map((at) => candidateOf(at, nodes, facts, trials));
-  const turn = candidates.find(
-    ({ at, risky, unmet }) => isSelected(at, facts) && unmet.length === 0 && (isVerifying(at) || risky.length > 0),
-  );
+  const ready = candidates.filter(({ at, unmet }) => isSelected(at, facts) && unmet.length === 0);
+  // The gate may refuse a manifest whose pod is down elsewhere. That must not keep the turn from other changes.
+  const isClear = (change: FileChange): boolean => !isOfManifest(change) || worksOnPeers(change.readers, nodes);
+  const turn =
+    ready.find(({ at, risky }) => isVerifying(at) || risky.some(isClear)) ??
+    ready.find(({ risky }) => risky.length > 0);
   return Object.fromEntries(
     candidates.map((candidate) => [candidate.at.node.node, planOf(candidate, candidate === turn, facts)]),
   );
@@ -211,20 +213,6 @@ function keepsManifest(at: FileNode, pod: string): boolean {
   return hasManifestDrift(at, pod) && (isTakenBack || isWorking(at, pod));
 }
 
-/** Returns the restarts for the files that are already written. A peer may have failed since. */
-function dueRestarts(at: FileNode): readonly Restart[] {
-  const pending = openRecords(at).filter(({ state }) => state === "pending");
-  return pending.map(({ path, restart, worked }) => ({
-    path,
-    readers: readersAt(at, path),
-    restart: restart.filter((reader) => isUnloaded(at, pending, reader)),
-    atRisk: valuable(
-      at,
-      worked.filter((name) => isWorking(at, name)),
-    ),
-  }));
-}
-
 /** Checks whether the change would restart a reader that may work, without knowing what must work afterwards. */
 function isBlind(at: FileNode, { restart }: FileChange, hasUnreadFiles: boolean): boolean {
   const isUnknown = (name: string) => statusOf(at, name).state === "unknown";
@@ -283,7 +271,7 @@ function planOf(
     notes: [...noteNewerFiles(at.node, at.declared, lastApplied), ...trial.notes],
     deferred: { steps: forecastChanges(at, waiting), blockers: [...unmet, ...trial.blockers] },
     lostMemberProgram: lost.find(({ readers }) => readers.includes(member) && isWorking(at, member))?.path,
-    pods: candidate.isUnknown ? [] : candidate.wanted.filter(isOfManifest).flatMap(({ readers }) => readers),
+    pods: candidate.wanted.filter(isOfManifest).flatMap(({ readers }) => readers),
     keptRunning: [...[...waiting, ...refused].filter((change) => !isOfManifest(change)), ...lost]
       .flatMap(({ readers }) => readers)
       .concat(

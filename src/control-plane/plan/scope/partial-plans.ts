@@ -1,8 +1,11 @@
 // Narrows a plan for the Pulumi resources that declare only one pod or one service, rather than an entire control plane.
 
+import { posix } from "node:path";
 import { advice, quorate } from "../../../core/advice";
-import { type NodeObservation, valueIn } from "../../../nodes/observation";
+import { manifestFileName } from "../../../nodes/declaration";
+import { type NodeObservation, seen, valueIn } from "../../../nodes/observation";
 import type { Blocker, Plan } from "../../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../../declaration";
 import type { ScopeFacts } from "../holds/facts";
 import { type Hold, noHold } from "../holds/hold";
 
@@ -14,6 +17,21 @@ export function holdUndeclared({ steps }: Plan, { declares, observations }: Scop
     return { steps: steps.filter((step) => !("service" in step) && step.kind !== "archiveFile") };
   const copies = podFiles(observations);
   return { steps: steps.filter((step) => step.kind === "archiveStrayManifest" && !copies.has(step.fileName)) };
+}
+
+/** Hides the records of the changes that other resources have made. */
+export function withOwnRecords(
+  { nodes, manifestDirectory }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): readonly NodeObservation[] {
+  return observations.map((node) => {
+    if (node.kind !== "observed" || node.files?.kind !== "seen") return node;
+    const own = Object.keys(nodes[node.node]?.staticPods ?? {}).map((pod) =>
+      posix.join(manifestDirectory, manifestFileName(pod)),
+    );
+    const records = node.files.value.records?.filter(({ path }) => own.includes(path)) ?? [];
+    return { ...node, files: seen({ ...node.files.value, records }) };
+  });
 }
 
 /** Drops the drifts, blockers and notes outside the resource's scope. */

@@ -61,6 +61,14 @@ export class Site {
     );
   }
 
+  declarePassword(name: string, value: string): void {
+    this.controlPlane = mapPods(this.controlPlane, (pod, _node, own) => {
+      const changed = structuredClone(pod);
+      if (own === name) changed.spec.containers[0].env = [{ name: "DB_PASSWORD", value }];
+      return changed;
+    });
+  }
+
   /** Declares new versions, and pulls their images on the nodes. */
   declareVersions({ kubernetes, etcd }: { readonly kubernetes?: string; readonly etcd?: string }): void {
     if (kubernetes !== undefined) this.declare(oldTags.kubernetes, kubernetes, controlPlaneComponents);
