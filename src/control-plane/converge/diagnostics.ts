@@ -5,7 +5,8 @@ import { findFailedStarts } from "../../causes/failed-starts";
 import type { Clock } from "../../core/clock";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { type NodeAccess, skippingHash } from "../node-access";
+import type { NodeAccess } from "../node-access";
+import { roundSections } from "./freshness";
 
 type Observations = readonly NodeObservation[];
 
@@ -67,7 +68,7 @@ export class Diagnostics {
   }
 
   private async read(node: string): Promise<void> {
-    const observation = await this.nodes.observe(node, { ...skippingHash, withClues: true });
+    const observation = await this.nodes.observe(node, { sections: roundSections(false), withClues: true });
     this.kept.set(node, { observation, atMs: this.clock.nowMs() });
   }
 }
