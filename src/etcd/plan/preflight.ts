@@ -2,10 +2,10 @@
 // undone, and if the replacement fails to start, the cluster is left one member short.
 
 import { advice, commandFor, isSameAdvice, quorate } from "../../core/advice";
-import type { JsonObject } from "../../core/json";
+import { type JsonObject, objectsAt, textAt } from "../../core/json";
 import { memoized } from "../../core/memoized";
 import { isMemberUrl } from "../declared-fields";
-import { dataDirectoryMismatch, joinObstacle } from "../declared-pod";
+import { dataDirectoryMismatch, dataDirectoryOf, joinObstacle } from "../declared-pod";
 import { directoryObstacle } from "../disagreements";
 import { diskObstacle } from "../disks";
 import type { EtcdBlocker } from "../etcd-plan";
@@ -17,6 +17,7 @@ import { isListedAt } from "../settings";
 import { expiredOn } from "./assess/certificates";
 import { runsAnotherMember } from "./assess/emptied";
 import { missingLists } from "./assess/listing";
+import { findMovedData } from "./assess/moved-data";
 import { findMembership } from "./assess/voters";
 import { certificateAdvice } from "./members/blockers";
 import { declaredPodBlocker } from "./members/declared-settings";
@@ -85,16 +86,32 @@ export function startBlocker(
   );
 }
 
-/** If the node's manifest uses the declared directory, only the declared Pod is outdated. */
+/** If the member last used the declared directory, only the declared Pod is outdated. */
 function directoryBlocker(planning: Planning, node: string, obstacle: EtcdObstacle): EtcdBlocker {
   const refusal = unready(node, obstacle);
-  const { settings, data } = etcdOf(planning, node) ?? {};
-  const isLiveRight =
-    settings?.configured?.dataDirectory !== undefined &&
-    directoryObstacle(settingsOf(planning, node), settings) === undefined;
-  if (!isLiveRight || data?.state !== "present") return refusal;
-  const update = commandFor({ kind: "update-declaration" });
-  return { ...refusal, nextStep: advice`to keep ${data.directory}, run ${update}, or correct the declared Pod` };
+  const [etcd, member, [name, pod = {}]] = [
+    etcdOf(planning, node),
+    settingsOf(planning, node),
+    declaredPod(planning, node),
+  ];
+  if (etcd?.data.state !== "present") return refusal;
+  const { settings, data } = etcd;
+  if (settings?.configured?.dataDirectory !== undefined) {
+    if (directoryObstacle(member, settings) !== undefined) return refusal;
+    const update = commandFor({ kind: "update-declaration" });
+    return { ...refusal, nextStep: advice`to keep ${data.directory}, run ${update}, or correct the declared Pod` };
+  }
+  const volume = objectsAt(pod, "spec", "volumes").findIndex(
+    (own) => textAt(own, "hostPath", "path") === dataDirectoryOf(pod),
+  );
+  if (volume < 0 || dataDirectoryOf(pod) === data.directory || findMovedData(etcd, member.name) !== undefined)
+    return refusal;
+  const path = ["nodes", node, "staticPods", name, "spec", "volumes", String(volume), "hostPath", "path"];
+  return {
+    ...refusal,
+    nextStep: advice`to keep ${data.directory}, set it as the hostPath in etcd's declared manifest, then run ${quorate("up")}`,
+    nextActions: [{ kind: "edit-declaration", edits: [{ path, value: data.directory }] }],
+  };
 }
 
 // guard: start-broken-etcd-program
