@@ -4,6 +4,7 @@ import { type JsonObject, valueAt } from "../../src/core/json";
 import type { OpenNodes } from "../../src/runs/open/nodes";
 import { unwrapProperties } from "../../src/runs/state/property-value";
 import {
+  advance,
   type Fault,
   injectFault,
   memoryWorld,
@@ -345,6 +346,20 @@ describe("the ControlPlane resource", () => {
       });
       expect(failures).to.deep.equal([]);
     });
+  });
+
+  it("groups a fault and a working change in its log, and repairs only the fault with repairsOnly", async () => {
+    const outputs = await adopt();
+    const hardening = { fileName: "kube-apiserver.yaml", from: "privileged=true", to: "privileged=false" };
+    await inject(typo, { ...typo, ...hardening });
+    await world.change((before) => ({ world: advance(before, 180), result: undefined }));
+    const log = await provider.previewUpdate("ControlPlane", outputs, inputs);
+    expect(log).to.contain("1 working change on the nodes").and.to.contain("--repairs-only");
+
+    await provider.create("ControlPlane", { ...inputs, repairsOnly: true }, false);
+    expect(JSON.stringify(world.read().nodes["cp-0"].manifests))
+      .to.contain("privileged=false")
+      .and.not.to.contain("kube-schedulerrrr");
   });
 
   describe("with a secret in a Pod", () => {

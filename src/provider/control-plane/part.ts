@@ -61,7 +61,7 @@ import { noteUndeclaredFiles } from "./files-note";
 import { keptPodNames, noteLostPods } from "./ignored-pods";
 import { logNotes, logProgress } from "./log";
 import { ObservationCache } from "./observation-cache";
-import { LoggedObstacles, noteObstacles } from "./recovery-notes";
+import { LoggedNotes, noteObstacles } from "./recovery-notes";
 import { Rehearsal } from "./rehearsal";
 import { plannerFor } from "./run-planner";
 import { driftedParts } from "./views";
@@ -103,7 +103,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     );
     return overrideProbeTimeout(requested, probeTimeoutSeconds);
   };
-  const loggedObstacles = new LoggedObstacles();
+  const loggedNotes = new LoggedNotes();
   const cache = new ObservationCache();
   return resourceType<Observed>({
     ...part,
@@ -168,7 +168,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       const notes = plan.notes.filter(
         ({ kind, where, path }) => kind !== "manifest-undeclared" || !isDeclared(where, path),
       );
-      loggedObstacles.add(notes);
+      loggedNotes.add(notes);
       await logNotes(notes, context);
       // Without drift, no plan follows.
       if (isSettled(plan)) await new ConsentLog(context, record).logUnused(input.controlPlane.accept, plan);
@@ -189,7 +189,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         record.add(planEntry(plan, secrets, record.order, causes));
         return;
       }
-      const notes = isNew(context) ? plan.notes : loggedObstacles.missingFromLog(plan.notes);
+      const notes = isNew(context) ? plan.notes : loggedNotes.missingFromLog(plan.notes);
       const findings = findingsOf(secrets.mask({ ...plan, notes }), causes);
       const lines = [...renderFindings(findings), ...renderPlanned(plannedSteps(plan))];
       if (lines.length > 0) await context.log("info", lines.join("\n"));

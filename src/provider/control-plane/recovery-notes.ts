@@ -27,8 +27,8 @@ export function noteObstacles(
   return { ...plan, notes: [...withoutRepeatedNotes(plan.notes, notes), ...notes] };
 }
 
-/** A read logs the obstacles of the recorded inputs. The preview of an update then adds those that only the new inputs have. */
-export class LoggedObstacles {
+/** A read logs the notes of the recorded inputs. The preview of an update then adds the advice that only the new inputs have. */
+export class LoggedNotes {
   private readonly logged = new Set<string>();
 
   add(notes: readonly Finding[]): void {
@@ -36,7 +36,7 @@ export class LoggedObstacles {
   }
 
   missingFromLog(notes: readonly Finding[]): readonly Finding[] {
-    return notes.filter((note) => note.kind === obstacleKind && !this.logged.has(keyOf(note)));
+    return notes.filter((note) => [obstacleKind, "repairs-first"].includes(note.kind) && !this.logged.has(keyOf(note)));
   }
 }
 

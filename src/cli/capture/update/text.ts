@@ -85,7 +85,7 @@ export function keptFindings({ kept, adopted }: DeclarationUpdate): readonly Fin
 }
 
 const fileSteps: Readonly<Record<KeptFile["kind"], Advice>> = {
-  faulty: advice`run ${quorate("preview")} to see the repair; if the change is intended, edit or remove the file's entry in the declaration`,
+  faulty: advice`run ${quorate("preview")} to see the repair; if the change is intended, retry once the node is healthy, or edit the file's entry in the declaration`,
   unobserved: nextSteps.unobserved,
   unhealthy: "run this command again when the node is healthy",
   unloaded: advice`if the change is intended, restart that program and run this command again; otherwise run ${quorate("preview")}`,
