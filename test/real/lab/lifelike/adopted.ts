@@ -52,6 +52,18 @@ export class AdoptedLifelikeLab {
     await this.cluster.expect(0, "doctor", ...patient);
   }
 
+  /** Runs `up --yes`, which must end every fault and harm nothing. It may hold reverts. */
+  async expectRepaired(): Promise<void> {
+    const patient = ["--probe-timeout", "40"];
+    const { exitCode, output } = await this.cluster.run("up", "--yes", "--skip-preview", ...patient);
+    await this.witness.expectSatisfied();
+    const json = (await this.cluster.run("preview", "--json", ...patient)).output;
+    const { blockers, findings } = JSON.parse(json.slice(json.indexOf("{")));
+    expect(blockers.filter(({ reason }) => reason !== "revert-needs-consent")).to.deep.equal([]);
+    expect(findings.filter(({ difference }) => difference === "fault")).to.deep.equal([]);
+    expect(exitCode, output).to.equal(blockers.length > 0 ? 3 : 0);
+  }
+
   /** Cuts the power of these nodes and boots them. Returns when each kubelet has started its last static pod. */
   async reboot(...hosts: readonly LabHost[]): Promise<void> {
     await Promise.all(hosts.map((host) => host.powerOff()));
