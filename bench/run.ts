@@ -20,6 +20,7 @@ import { kubespray } from "./targets/kubespray";
 import { listing } from "./targets/listing";
 import { distantMember, largeMember, member } from "./targets/member";
 import { nodeCpu } from "./targets/node-cpu";
+import { outagesOfNode } from "./targets/outages";
 import { pod } from "./targets/pod";
 import { preview } from "./targets/preview";
 import { quorum } from "./targets/quorum";
@@ -30,6 +31,7 @@ const benchmarks = {
   "member-large": largeMember,
   "member-distant": distantMember,
   quorum,
+  outages: outagesOfNode,
   kubespray,
   pod,
   "node-cpu": nodeCpu,
