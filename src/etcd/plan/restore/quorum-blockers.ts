@@ -70,6 +70,13 @@ export function countMissingVoters({ input: { etcd, views, history } }: Planning
 
 export function forkBlocker(planning: Planning): EtcdBlocker {
   const { summary } = planning.assessment.clusterState;
+  const unasked = planning.assessment.members.find(({ state }) => state === "tool-failure")?.node;
+  // That member may complete a quorum, so no way out can be chosen yet.
+  if (unasked !== undefined)
+    return advisedBlocker("etcd-forked", unasked, `${summary}; etcd on ${unasked} could not be queried`, {
+      text: advice`install a working etcdctl on ${unasked}, then run ${quorate("preview")}`,
+      actions: [{ kind: "fix-node", node: unasked, problem: "tools" }],
+    });
   const { text, choices, actions, risks } = adviseOwnMembers(planning) ?? adviseRecovery(planning);
   const hasSource = restoreSources(planning).length > 0 || adviseOnLostData(planning) !== undefined;
   const [serving] = servingClusters(planning.input.etcd, observedViews(planning.input.views));
