@@ -11,7 +11,7 @@ import { shownSecrets } from "../../../src/runs/record/plan-secrets";
 import { changedFilesOf } from "../../../src/runs/undo/changed-files";
 import { type Fault, memoryWorld, observeNode, simulatedNodes } from "../../../src/simulator";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
-import { edited, reasonsOf, Site, writesOf } from "./changes/site";
+import { edited, reasonsOf, removed, Site, writesOf } from "./changes/site";
 
 const apiServer = "kube-apiserver";
 const scheduler = "kube-scheduler";
@@ -119,8 +119,7 @@ describe("the rollout of a manifest", function () {
       const site = await Site.adopted(3);
       breakDeclaration(site);
       await site.up();
-      const removed: Fault = { kind: "manifest-removed", node, fileName: `${apiServer}.yaml` };
-      for (const fault of [edited(node, apiServer, "pki/sa.pub", "pki/sa.pbu"), removed]) {
+      for (const fault of [edited(node, apiServer, "pki/sa.pub", "pki/sa.pbu"), removed(node, apiServer)]) {
         site.inject(fault);
         const { applied, plan } = await site.up();
         expect([writesOf(applied), plan.problems]).to.deep.equal([[`${node} ${apiServer}`], []]);
@@ -128,6 +127,42 @@ describe("the rollout of a manifest", function () {
         expect(new Set(reasonsOf(plan))).to.deep.equal(new Set(["file-rejected"]));
       }
     });
+
+  it("repairs a lost manifest without a rejected edit, whose record is on an unreachable node", async () => {
+    const site = await Site.adopted(3);
+    breakDeclaration(site);
+    const { plan } = await site.up();
+    expect(findingsOf(plan).flatMap(({ difference }) => difference ?? [])).to.deep.equal(["edit", "edit", "edit"]);
+    site.inject(
+      { kind: "unreachable", node: "cp-0", level: "timeout", message: "timed out" },
+      removed("cp-1", apiServer),
+    );
+    expect((await site.up()).plan.problems).to.deep.equal([]);
+    for (const node of site.nodes) expect(site.live(node, apiServer)).to.contain("pki/apiserver.crt");
+  });
+
+  it("does not write a rejected edit to a node whose pod is down for another reason", async () => {
+    const site = await Site.adopted(3);
+    breakDeclaration(site);
+    await site.up();
+    const [image] = site.live("cp-1", apiServer).split(" ");
+    site.inject(
+      { kind: "image-missing", node: "cp-1", image },
+      { kind: "power-lost", node: "cp-1" },
+      { kind: "power-back", node: "cp-1" },
+    );
+    expect(writesOf((await site.up()).applied)).to.deep.equal([]);
+  });
+
+  it("takes a change back although the gate refuses another manifest of the node", async () => {
+    const site = await Site.adopted(3);
+    site.inject(edited("cp-2", scheduler, "scheduler.conf", "scheduler.cnof"));
+    site.declare("scheduler.conf", "scheduler.cnof", [scheduler]);
+    breakDeclaration(site);
+    expect(reasonsOf((await site.up()).plan)).to.include("file-rejected");
+    for (const node of site.nodes) expect(site.live(node, apiServer)).to.contain("pki/apiserver.crt");
+    expect(recordsOf(site).join()).to.match(/^cp-\d rejected$/);
+  });
 
   it("leaves a rejected edit alone in a run that only repairs, which succeeds", async () => {
     const site = await Site.withFiles(3);

@@ -16,7 +16,7 @@ import type { ControlPlaneDeclaration } from "../../declaration";
 import { consentsOf } from "../consents";
 import { type ClassifyFacts, classify } from "../differences";
 import { type Choices, choicesFor } from "../differences/choices";
-import { atStart, type Order, planInOrder } from "../differences/order";
+import { atStart, type Order, planInOrder, withRejectedEdits } from "../differences/order";
 import type { FileLimits } from "../files/rollout";
 import { applyChangeRules } from "../holds/apply";
 import { adoptLiveChanges, mapPods } from "./adopt";
@@ -74,7 +74,7 @@ export function guardChanges(
     planAllowed(comparison, { pods, files }, choicesFor(verdicts, kept), makePlan),
   );
   const unused = [...noteUnusedConsents(reversals, comparison), ...noteUnusedFileConsents(comparison, plan.drifts)];
-  return { ...plan, notes: [...plan.notes, ...unused] };
+  return { ...withRejectedEdits(plan, observations), notes: [...plan.notes, ...unused] };
 }
 
 function planAllowed(comparison: Comparison, { pods, files }: Refusals, choices: Choices, makePlan: MakePlan): Plan {

@@ -21,9 +21,9 @@ import { type Fault, findFaults } from "./faults";
 import { isEdit } from "./history";
 import { withProtectiveFlags } from "./lost-manifests";
 import { repairPod, repairSyntax, repairText } from "./partial-repair";
-import { withoutRejectedEdit } from "./rejected-edits";
 import { isProvenByPeer, type RiskyChange, refuseRevert } from "./reverts";
 import { type Stake, stakeOf } from "./stakes";
+import { withoutUnprovenEdit } from "./unproven-edits";
 
 export interface Verdict {
   readonly difference: Difference;
@@ -63,7 +63,8 @@ export function classify(comparison: Comparison, facts: ClassifyFacts): readonly
       if (kind === "manifest-differs" || facts.isRefused(at.node.node, pod)) return [];
       const kept =
         facts.heldPods.get(`${at.node.node} ${pod}`) ?? withProtectiveFlags(at, pod, held, nodes, observations);
-      const repair = withoutRejectedEdit(at, pod, kept ?? at.declared.staticPods[pod] ?? {}, nodes) ?? kept;
+      const repair =
+        withoutUnprovenEdit(at, pod, kept ?? at.declared.staticPods[pod] ?? {}, nodes, comparison.applied) ?? kept;
       const difference: Difference = {
         at,
         part: "manifest",
@@ -122,7 +123,7 @@ function classifyNode(
     if (fault !== undefined) {
       const partial = partialRepair(difference, fault, riskyIn);
       const pod = difference.part === "manifest" ? (partial ?? at.declared.staticPods[difference.subject]) : undefined;
-      const repair = (isJsonObject(pod) && withoutRejectedEdit(at, difference.subject, pod, nodes)) || partial;
+      const repair = (isJsonObject(pod) && withoutUnprovenEdit(at, difference.subject, pod, nodes, applied)) || partial;
       return { difference, kind: "fault", repair, isSuspected: fault.isSuspected };
     }
     const isWanted = edits.includes(difference) || difference.changes.some(isVersionChange);

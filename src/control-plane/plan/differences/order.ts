@@ -3,6 +3,7 @@
 import { advice, inProgram, quorate, setKey } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
 import { changeReasons } from "../../../nodes/change-reasons";
+import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import { podWait } from "../../../nodes/steps/wait-for-pod";
 import { type Drift, differenceOf, type Plan, type PlannedDifference } from "../../control-plane-plan";
 import { isForecast, isWait, type Step, stepKey } from "../../step";
@@ -47,6 +48,22 @@ export function planInOrder(
   if (repairs !== undefined && (suspected.length > 0 || !repairs.steps.every(isForecast)))
     return report(withOutlook(repairs, whole), verdicts, [...lasting, ...later], left);
   return report(whole, verdicts, kept, left);
+}
+
+/** The rollout has taken these back, so they have no verdict. They are no faults. */
+export function withRejectedEdits(plan: Plan, observations: readonly NodeObservation[]): Plan {
+  const rejected = plan.drifts.flatMap((drift): readonly PlannedDifference[] => {
+    if (drift.kind !== "manifest-differs" && drift.kind !== "file-differs") return [];
+    const { node } = drift;
+    const [part, subject] =
+      drift.kind === "file-differs" ? (["content", drift.path] as const) : (["manifest", drift.pod] as const);
+    const isRejected = valueIn(observedNode(observations, node)?.files)?.records?.some(
+      ({ state, path, manifests }) => state === "rejected" && (path === subject || manifests?.[subject] !== undefined),
+    );
+    const isOpen = isRejected && differenceOf(drift, plan.differences) === undefined;
+    return isOpen ? [{ node, part, subject, kind: "edit", isKept: true, ageSeconds: undefined }] : [];
+  });
+  return rejected.length === 0 ? plan : { ...plan, differences: [...(plan.differences ?? []), ...rejected] };
 }
 
 /** Checks whether every repair is out of scope or refused, and none is still to be confirmed. */

@@ -95,6 +95,7 @@ export function wantedChanges(
       at,
       tried.map(({ path }) => path),
       files,
+      sources.observations,
     ),
   ];
 }

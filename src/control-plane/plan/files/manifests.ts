@@ -11,7 +11,7 @@ import { describeManifestDrift } from "../../../nodes/drift";
 import { isEtcdPod } from "../../../nodes/etcd/pod";
 import { isFileDrift } from "../../../nodes/files/drift";
 import { type FileRecord, type FileRecordNote, sha256Of } from "../../../nodes/files/record";
-import { valueIn } from "../../../nodes/observation";
+import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { manifestWrite } from "../../../nodes/plan/steps";
 import type { NodeStep } from "../../../nodes/steps";
@@ -40,7 +40,7 @@ export function changingManifests(at: FileNode, readers: readonly string[]): Non
 }
 
 /** A new version, or a flag such as the one for encryption, is never reverted without consent. Only the etcd plan writes etcd's manifest. */
-function revertibleManifest({ node, declared }: FileNode, pod: string) {
+export function revertibleManifest({ node, declared }: FileNode, pod: string) {
   const content = manifestOf(node, pod)?.content;
   if (content?.kind !== "pod" || isEtcdPod(content.pod)) return undefined;
   const wanted = guardedSettingsOf(declared.staticPods[pod] ?? {}, pod);
@@ -92,7 +92,9 @@ export function manifestChanges(
   at: FileNode,
   tried: readonly string[],
   files: readonly FileChange[],
+  observations: readonly NodeObservation[],
 ): readonly FileChange[] {
+  const records = observations.flatMap((node) => (node.kind === "observed" && valueIn(node.files)?.records) || []);
   const isWithFile = (pod: string): boolean =>
     files.some(({ restart }) => restart.includes(pod)) ||
     openRecords(at).some(({ path, restart }) => path !== manifestPathOf(at, pod) && restart.includes(pod));
@@ -101,8 +103,12 @@ export function manifestChanges(
     const { pod } = drift;
     const path = manifestPathOf(at, pod);
     const manifests = changingManifests(at, [pod]);
+    // A pod that is down has no way back, but must not get a rejected manifest either.
+    const isRejected = records.some((record) => record.path === path && record.state !== "pending");
     const isTried =
-      tried.includes(path) && manifests[pod]?.old !== undefined && at.controlPlane.etcd?.restore === undefined;
+      tried.includes(path) &&
+      (manifests[pod]?.old !== undefined || isRejected) &&
+      at.controlPlane.etcd?.restore === undefined;
     if (!isTried && !isTakenBack(at, pod)) return [];
     // The kubelet reaches the API through the API server, and through any other pod that may be a load balancer.
     const checks =

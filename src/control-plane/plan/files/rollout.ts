@@ -119,7 +119,7 @@ interface Candidate {
   readonly allowed: readonly FileChange[];
   /** The allowed changes that need the node's turn. */
   readonly risky: readonly FileChange[];
-  /** The allowed changes that wait for a restore or an upgrade. */
+  /** The allowed changes that wait for a restore, an upgrade or an earlier change. */
   readonly postponed: readonly FileChange[];
   /** The pods that keep their manifest, because a file that came with it was rejected. */
   readonly keptPods: readonly string[];
@@ -181,8 +181,14 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
     else if (rejection === undefined) refused.push(change);
     else if (!isOfManifest(change)) keptPods.push(...change.readers.filter((pod) => keepsManifest(at, pod)));
   }
+  // The gate may yet refuse a manifest, which must not keep an earlier change from being loaded, finished or taken back.
+  const awaitsRecord = (change: FileChange): boolean =>
+    isOfManifest(change) && openRecords(at).length > 0 && !openRecords(at).some(({ path }) => path === change.path);
   const postponed = allowed.filter(
-    (change) => awaitsRestore(at, change, nodes, facts.lastApplied) || awaitsApiServers(at, change.restart, nodes),
+    (change) =>
+      awaitsRecord(change) ||
+      awaitsRestore(at, change, nodes, facts.lastApplied) ||
+      awaitsApiServers(at, change.restart, nodes),
   );
   const risky = allowed.filter((change) => change.atRisk.length > 0 && !postponed.includes(change));
   const restarts = isAsked ? [...risky, ...dueRestarts(at)] : [];
