@@ -53,7 +53,8 @@ describe("quorate undo over a real sshd", function () {
     const undone = await project.succeed("undo", id, "--stack", "site", "--yes");
     expect(fs.readFileSync(target, "utf8")).to.equal(old);
     expect(fs.statSync(target).mode & 0o777).to.equal(0o600);
-    expect(fs.readdirSync(path.join(sshd.root, "archive"))).to.have.length(2);
+    expect(fs.readdirSync(path.join(sshd.root, "archive")).filter((name) => name.endsWith(".yaml"))).to.have.length(2);
+    expect(fs.readdirSync(path.join(sshd.root, "archive/pending"))).to.deep.equal([]);
     expect(undone).to.contain("capture --update --stack site");
 
     fs.appendFileSync(target, "# and once more\n");
