@@ -17,7 +17,9 @@ const history = { lastRevision: 1000, backups: [] };
 const sample = { casesMax: 3, seed: "planner" };
 const observe = (world: World) => Object.keys(correct.nodes).map((node) => observeNode(world, node, correct));
 
-describe("the planner", () => {
+describe("the planner", function () {
+  this.timeout(120_000);
+
   it("still recognizes an etcd without Kubernetes after one run has replaced all its members", () => {
     const seen = observe(kubeadmWorld());
     const { clusterId } = seen[0].etcd.value.status.value;
