@@ -44,10 +44,9 @@ function findLogged(node: NodeFacts): CauseFinding | undefined {
 
 function findConfigured(node: NodeFacts): CauseFinding | undefined {
   const { kubelet } = node.clues;
-  if (kubelet === undefined || !node.usesContainerd || !usesOwnSetting(node)) return undefined;
-  const { config, configPath, flags, cgroups, hasCgroupV2, containerdVersion } = kubelet;
-  const own = (/--cgroup-driver[= ](systemd|cgroupfs)/.exec(flags) ??
-    /^cgroupDriver: *["']?(systemd|cgroupfs)/m.exec(config))?.[1];
+  if (kubelet === undefined || !node.usesContainerd) return undefined;
+  const { config, configPath, flags, cgroups, hasCgroupV2, version, containerdVersion } = kubelet;
+  const own = kubeletDriver(`${flags}\n${config}`, version, containerdVersion);
   const runtime = /= *true/.test(cgroups) ? "systemd" : "cgroupfs";
   // containerd 1 defaults to cgroupfs. Next to a kubelet that uses systemd, that default breaks pods only with cgroup v2.
   const isKnown = cgroups !== "" || (hasCgroupV2 === true && containerdVersion?.startsWith("1.") === true);
@@ -61,10 +60,15 @@ function findConfigured(node: NodeFacts): CauseFinding | undefined {
   };
 }
 
-/** Checks whether the kubelet is known to use its own `cgroupDriver`, because it or containerd is too old to exchange the driver. */
-function usesOwnSetting({ clues }: NodeFacts): boolean {
-  const { version, containerdVersion = "" } = clues.kubelet ?? {};
-  return containerdVersion.startsWith("1.") || (minorVersionOf(version) ?? askingMinor) < askingMinor;
+/** Returns the driver in the kubelet's flags or configuration, if it or containerd is known to be too old to exchange the driver. */
+export function kubeletDriver(
+  settings: string,
+  version: string | undefined,
+  containerdVersion = "",
+): string | undefined {
+  if (!containerdVersion.startsWith("1.") && (minorVersionOf(version) ?? askingMinor) >= askingMinor) return undefined;
+  return (/^[^#\n]*--cgroup-driver[= ](systemd|cgroupfs)/m.exec(settings) ??
+    /^cgroupDriver: *["']?(systemd|cgroupfs)/m.exec(settings))?.[1];
 }
 
 function describe(own: string, unit: string, runtime: string): string {

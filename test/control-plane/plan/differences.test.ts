@@ -162,6 +162,16 @@ describe("the differences from the declaration", function () {
     expect(textOf(site, kubeletConfiguration)).to.contain("readOnlyPort: 0").and.contain("maxPods: 110");
   });
 
+  it("repairs a cgroup driver that the other side does not use, and keeps one that both use", async () => {
+    const site = await siteWithFiles();
+    const setting = (value: boolean) => `oom_score = 0\nSystemdCgroup = ${value}`;
+    site.inject(change(runtimeConfiguration, "oom_score = 0", setting(false)), restart("containerd"));
+    await site.settles();
+    expect(textOf(site, runtimeConfiguration)).not.to.contain("SystemdCgroup");
+    site.inject(change(runtimeConfiguration, "oom_score = 0", setting(true)), restart("containerd"));
+    expect(reasonsOf((await site.up()).plan)).to.deep.equal(["revert-needs-consent"]);
+  });
+
   it("restarts no working reader with a kept file that it has never loaded", async () => {
     const site = await siteWithFiles();
     site.inject(change(kubeletConfiguration, "110", "250"), restart("kubelet"));

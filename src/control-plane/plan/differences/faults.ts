@@ -8,18 +8,19 @@
 //   the reader is stopped, or fails for other reasons nothing
 
 import { misleadsProbe } from "../../../causes/pods/probe-elsewhere";
+import { kubeletDriver } from "../../../causes/runtime/cgroup-driver";
 import { objectAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { hostOfUrl } from "../../../core/url";
 import { identityFlags } from "../../../etcd/disagreements";
 import { outdatedBecause } from "../../../nodes/container-diff";
 import { isMembershipChange } from "../../../nodes/files/formats";
-import { observedFile, readerStart } from "../../../nodes/files/readers";
-import { containersOf, type NodeObservation } from "../../../nodes/observation";
+import { observedFile, observedUnit, readerStart } from "../../../nodes/files/readers";
+import { containersOf, type NodeObservation, valueIn } from "../../../nodes/observation";
 import { containersIn } from "../../../nodes/pod";
 import { moveOf } from "../certificates/names";
 import { mainContainer, manifestPod } from "../changes/live-pod";
-import { declaredAt } from "../files/changes";
+import { declaredAt, readersAt } from "../files/changes";
 import { type FileNode, isPod, isWorking, memberOf, openRecords, runsPods } from "../files/components";
 import type { Difference } from "./difference";
 import { type Failures, findFailures, names } from "./failures";
@@ -125,7 +126,7 @@ function runsDeclaredPod({ node, declared }: FileNode, pod: string): boolean {
 /** Checks for a setting that is wrong whether or not its reader has failed with it yet. */
 function isFatal(change: PropertyChange, { at, part, subject, readers }: Difference): boolean {
   const { etcd, nodes } = at.controlPlane;
-  if (namesFormerHost(change, at)) return true;
+  if (namesFormerHost(change, at) || splitsCgroupDrivers(change, at)) return true;
   if (part === "content" && declaredAt(at, subject)?.kind === "shared") {
     const members = Object.values(etcd?.members ?? {}).flatMap(({ peerUrl, clientUrl }) =>
       [peerUrl, clientUrl].map(hostOfUrl),
@@ -150,6 +151,22 @@ function failsOwnProbe(change: PropertyChange, { node }: FileNode, pod: string):
   if (change.flag !== "--anonymous-auth" || valuesOf(change)[0] !== "false") return false;
   const request = objectAt(mainContainer(live, pod), "livenessProbe", "httpGet");
   return request.path !== undefined && request.httpHeaders === undefined;
+}
+
+/** The running pods keep working when the kubelet and containerd use different drivers, but no new pod does. */
+function splitsCgroupDrivers(change: PropertyChange, at: FileNode): boolean {
+  if (!/(systemd-cgroup|cgroup-driver)$/.test(settingName(change))) return false;
+  const settingsOf = (reader: string): string =>
+    (valueIn(at.node.files)?.files ?? [])
+      .filter(({ path }) => readersAt(at, path).includes(reader))
+      .map(({ text = "" }) => text)
+      .join("\n");
+  const [kubelet, containerd] = ["kubelet", "containerd"].map((unit) => observedUnit(at.node, unit)?.version);
+  const own = kubeletDriver(settingsOf("kubelet"), `v${kubelet}`, containerd);
+  const runtimes = [...settingsOf("containerd").matchAll(/^\s*SystemdCgroup *= *(true|false)/gm)];
+  return (
+    own !== undefined && runtimes.length > 0 && runtimes.every(([, on]) => (on === "true") !== (own === "systemd"))
+  );
 }
 
 /** Checks for the former address of a node that has moved, or the address of a retired member. */
