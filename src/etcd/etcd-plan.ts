@@ -2,13 +2,13 @@
 
 import type { Blocker } from "../core/blocker";
 import type { Finding } from "../core/finding";
-import type { ChangeReason } from "../nodes/change-reasons";
+import type { ChangeBlocker } from "../nodes/change-reasons";
 import type { EtcdAssessment, EtcdMemberState, ForeignCluster } from "./assessment";
 import type { etcdReasons } from "./blocker-reasons";
 import type { EtcdStep } from "./steps";
 
 /** Stable codes of the etcd blockers. */
-export type EtcdBlockerReason = keyof typeof etcdReasons | ChangeReason;
+export type EtcdBlockerReason = keyof typeof etcdReasons | ChangeBlocker["reason"];
 
 /** A reason not to change etcd. A cluster-wide blocker is reported on the first declared member's node. */
 export type EtcdBlocker = Blocker<EtcdBlockerReason>;

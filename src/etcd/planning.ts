@@ -4,7 +4,7 @@ import type { Blocker } from "../core/blocker";
 import type { Consents } from "../core/consent";
 import { invariantError } from "../core/errors";
 import type { JsonObject } from "../core/json";
-import type { ChangeReason } from "../nodes/change-reasons";
+import type { ChangeBlocker } from "../nodes/change-reasons";
 import type { AssessedMember, EtcdAssessment, EtcdHistory, EtcdNodeView, EtcdQuorum } from "./assessment";
 import type { etcdReasons } from "./blocker-reasons";
 import { largestDatabaseBytes } from "./database-size";
@@ -19,7 +19,7 @@ import { type EtcdMemberSettings, resolveMember, resolveMembers, withPodManifest
 import { type EtcdFileTool, fileToolFor } from "./version";
 
 /** A refusal that was decided outside the etcd planner. */
-type GivenBlocker = Blocker<ChangeReason | keyof typeof etcdReasons>;
+type GivenBlocker = Blocker<ChangeBlocker["reason"] | keyof typeof etcdReasons>;
 
 export interface EtcdPlanInput {
   readonly etcd: EtcdDeclaration;

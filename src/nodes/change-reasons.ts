@@ -92,4 +92,4 @@ export const changeReasons = {
 } as const satisfies Readonly<Record<string, Explanation>>;
 
 export type ChangeReason = keyof typeof changeReasons;
-export type ChangeBlocker = Blocker<ChangeReason>;
+export type ChangeBlocker = Blocker<ChangeReason | "observation-unknown">;

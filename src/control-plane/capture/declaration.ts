@@ -107,7 +107,7 @@ export function updateDeclaration(
       const changes = podChanges(live, wanted);
       if (changes.length === 0) continue;
       const objection =
-        (isRejectedPod(declared, observations, pod)
+        (isRejectedPod({ controlPlane: declared, observations }, pod)
           ? undefined
           : objectToPodEdit(observed, pod, live, wanted, history)) ??
         podObjection(observed, pod, file, live, declared.containerStartTimeoutSeconds) ??

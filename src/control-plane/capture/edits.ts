@@ -3,13 +3,13 @@
 import { type JsonObject, objectAt } from "../../core/json";
 import type { PropertyChange } from "../../core/property-diff";
 import type { FileDeclaration } from "../../nodes/files/declaration";
-import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
+import type { ObservedNode } from "../../nodes/observation";
 import { podChanges } from "../../nodes/plan/drift";
 import { isSameSetting } from "../../nodes/plan/pod-diff";
-import type { ControlPlaneDeclaration } from "../declaration";
 import { isPodEdited, podDigest } from "../plan/changes/applied-pods";
+import type { Cluster } from "../plan/changes/flag-rules";
 import { isVersionChange } from "../plan/differences/difference";
-import { isStillDeclared } from "../plan/files/manifests";
+import { allRejections } from "../plan/files/manifests";
 import type { History } from "../plan/history";
 
 export type CaptureHistory = History & {
@@ -18,17 +18,8 @@ export type CaptureHistory = History & {
 };
 
 /** Checks whether `up` has taken the declared manifest back on any node. That edit may be given up on all of them. */
-export function isRejectedPod(
-  { nodes }: ControlPlaneDeclaration,
-  observations: readonly NodeObservation[],
-  pod: string,
-): boolean {
-  return Object.entries(nodes).some(([name, declared]) =>
-    valueIn(observedNode(observations, name)?.files)?.records?.some(
-      (record) =>
-        record.state !== "pending" && record.manifests?.[pod] !== undefined && isStillDeclared(record, declared),
-    ),
-  );
+export function isRejectedPod(cluster: Cluster, pod: string): boolean {
+  return allRejections(cluster).some(({ manifests }) => manifests?.[pod] !== undefined);
 }
 
 // guard: adopt-over-edit

@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { updateDeclaration } from "../../../src/control-plane/capture/declaration";
+import { diagnoseNodes } from "../../../src/control-plane/doctor/diagnose";
 import { findingsOf } from "../../../src/control-plane/text/findings";
 import { diskOf, fileAt } from "../../../src/nodes/world/disk";
 import { setManifestAttributes } from "../../../src/nodes/world/manifest-files";
@@ -127,6 +128,31 @@ describe("the rollout of a manifest", function () {
         expect(new Set(reasonsOf(plan))).to.deep.equal(new Set(["file-rejected"]));
       }
     });
+
+  for (const fault of [edited("cp-0", apiServer, "pki/sa.pub", "pki/sa.pbu"), removed("cp-0", apiServer)])
+    it(`keeps an edit out of a repair (${fault.kind}) while the records are unknown [guard: repair-with-unchecked-edit]`, async () => {
+      const site = await Site.adopted(1);
+      breakDeclaration(site);
+      await site.up();
+      site.inject(fault);
+      site.world = withNode(site.world, "cp-0", { unseen: { files: "timed out" } });
+      const { applied, plan } = await site.up();
+      expect([writesOf(applied), new Set(reasonsOf(plan))]).to.deep.equal([[], new Set(["observation-unknown"])]);
+      site.world = withNode(site.world, "cp-0", { unseen: {} });
+      expect((await site.up()).plan.problems).to.deep.equal([]);
+      expect(site.live("cp-0", apiServer)).to.contain("pki/apiserver.crt").and.to.contain("pki/sa.pub");
+    });
+
+  it("repairs a manifest without an edit while the records are unknown, and doctor reports them", async () => {
+    const site = await Site.adopted(1);
+    site.inject(removed("cp-0", apiServer));
+    site.world = withNode(site.world, "cp-0", { unseen: { files: "timed out" } });
+    expect(writesOf((await site.up()).applied)).to.deep.equal([`cp-0 ${apiServer}`]);
+    const { findings } = diagnoseNodes(site.controlPlane, [observeNode(site.world, "cp-0", site.controlPlane)]);
+    expect(findings.map(({ severity, cause }) => `${severity} ${cause}`).join()).to.match(
+      /^fault .*records of changes/,
+    );
+  });
 
   it("repairs a lost manifest without a rejected edit, whose record is on an unreachable node", async () => {
     const site = await Site.adopted(3);

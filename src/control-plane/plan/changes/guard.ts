@@ -17,6 +17,7 @@ import { consentsOf } from "../consents";
 import { type ClassifyFacts, classify } from "../differences";
 import { type Choices, choicesFor } from "../differences/choices";
 import { atStart, type Order, planInOrder, withRejectedEdits } from "../differences/order";
+import { refuseUncheckedEdits } from "../differences/unproven-edits";
 import type { FileLimits } from "../files/rollout";
 import { applyChangeRules } from "../holds/apply";
 import { adoptLiveChanges, mapPods } from "./adopt";
@@ -61,6 +62,7 @@ export function guardChanges(
     ...refuseReversals(reversals, comparison),
     ...refuseApiReferences(comparison),
     ...refuseDataSwitches(comparison),
+    ...refuseUncheckedEdits(comparison),
   ];
   const files = refuseFileReversals(comparison);
   const isRefused = (node: string, subject: string): boolean =>
@@ -74,7 +76,7 @@ export function guardChanges(
     planAllowed(comparison, { pods, files }, choicesFor(verdicts, kept), makePlan),
   );
   const unused = [...noteUnusedConsents(reversals, comparison), ...noteUnusedFileConsents(comparison, plan.drifts)];
-  return { ...withRejectedEdits(plan, observations), notes: [...plan.notes, ...unused] };
+  return { ...withRejectedEdits(plan, comparison), notes: [...plan.notes, ...unused] };
 }
 
 function planAllowed(comparison: Comparison, { pods, files }: Refusals, choices: Choices, makePlan: MakePlan): Plan {

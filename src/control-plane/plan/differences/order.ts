@@ -3,12 +3,13 @@
 import { advice, inProgram, quorate, setKey } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
 import { changeReasons } from "../../../nodes/change-reasons";
-import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import { podWait } from "../../../nodes/steps/wait-for-pod";
 import { type Drift, differenceOf, type Plan, type PlannedDifference } from "../../control-plane-plan";
 import { isForecast, isWait, type Step, stepKey } from "../../step";
+import type { Cluster } from "../changes/flag-rules";
 import { declaredAt } from "../files/changes";
 import { openRecords } from "../files/components";
+import { allRejections } from "../files/manifests";
 import type { Verdict } from ".";
 import { describeDifference, isVersionChange } from "./difference";
 
@@ -51,15 +52,16 @@ export function planInOrder(
 }
 
 /** The rollout has taken these back, so they have no verdict. They are no faults. */
-export function withRejectedEdits(plan: Plan, observations: readonly NodeObservation[]): Plan {
+export function withRejectedEdits(plan: Plan, { controlPlane, observations }: Cluster): Plan {
   const rejected = plan.drifts.flatMap((drift): readonly PlannedDifference[] => {
     if (drift.kind !== "manifest-differs" && drift.kind !== "file-differs") return [];
     const { node } = drift;
     const [part, subject] =
       drift.kind === "file-differs" ? (["content", drift.path] as const) : (["manifest", drift.pod] as const);
-    const isRejected = valueIn(observedNode(observations, node)?.files)?.records?.some(
-      ({ state, path, manifests }) => state === "rejected" && (path === subject || manifests?.[subject] !== undefined),
-    );
+    const isRejected = allRejections({
+      controlPlane,
+      observations: observations.filter((own) => own.node === node),
+    }).some(({ path, manifests }) => path === subject || manifests?.[subject] !== undefined);
     const isOpen = isRejected && differenceOf(drift, plan.differences) === undefined;
     return isOpen ? [{ node, part, subject, kind: "edit", isKept: true, ageSeconds: undefined }] : [];
   });

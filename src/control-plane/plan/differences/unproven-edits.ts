@@ -1,14 +1,17 @@
 // Keeps an edit that works on no node yet out of the repair of the same manifest. A repair has no way back, and the rollout has.
 
+import { advice, quorate } from "../../../core/advice";
 import type { JsonObject } from "../../../core/json";
 import type { LastApplied } from "../../../nodes/live-change";
-import { valueIn } from "../../../nodes/observation";
 import { manifestOf, podChanges } from "../../../nodes/plan/drift";
 import { isSameSetting } from "../../../nodes/plan/pod-diff";
-import { isPodEdited } from "../changes/applied-pods";
-import { manifestPod } from "../changes/live-pod";
+import { podEvidence } from "../../../nodes/plan/pod-health";
+import { isPodEdited, podDigest } from "../changes/applied-pods";
+import type { Comparison } from "../changes/live-changes";
+import { manifestPod, type PodContainer } from "../changes/live-pod";
+import type { HeldManifest } from "../changes/refusals";
 import { type FileNode, hasManifestDrift, isWorking } from "../files/components";
-import { isStillDeclared, revertibleManifest, unmasked } from "../files/manifests";
+import { rejectionsOn, revertibleManifest, unmasked } from "../files/manifests";
 import { isShared } from "../gate/unproven";
 import { repairPod } from "./partial-repair";
 
@@ -42,10 +45,31 @@ export function withoutUnprovenEdit(
   return undefined;
 }
 
+/** While a node's records are unknown, an edit may have been rejected. Only a working pod could show what worked before it. */
+// guard: repair-with-unchecked-edit
+export function refuseUncheckedEdits({ observations, places, applied }: Comparison): readonly HeldManifest[] {
+  const unread = observations.find((node) => node.kind === "observed" && node.files?.kind === "unknown")?.node;
+  if (unread === undefined) return [];
+  return places.flatMap((place): readonly HeldManifest[] => {
+    const { node, pod, declaredPod, drift, family } = place;
+    const { declared, former } = applied?.[node.node]?.[pod] ?? {};
+    const digest = podDigest(declaredPod);
+    if (!drift || family === "etcd" || declared === undefined || declared === digest || former?.includes(digest))
+      return [];
+    const works = (peer: PodContainer) => manifestPod(peer.node, pod) && podEvidence(peer.node, pod) === undefined;
+    if (places.some((peer) => peer.pod === pod && works(peer))) return [];
+    const blocker = {
+      reason: "observation-unknown",
+      where: node.node,
+      message: `node ${node.node}: not writing the edited manifest of ${pod}: ${unread} may have rejected that edit, and its records could not be read`,
+      nextStep: advice`fix the error on ${unread}, or remove the edit from the declaration; then run ${quorate("up")}`,
+    } as const;
+    return [{ place, blocker }];
+  });
+}
+
 function beforeRejection(at: FileNode, pod: string): JsonObject | undefined {
-  const old = (valueIn(at.node.files)?.records ?? []).find(
-    (record) => record.state === "rejected" && record.manifests?.[pod]?.old && isStillDeclared(record, at.declared),
-  )?.manifests?.[pod]?.old;
+  const old = rejectionsOn(at).find(({ manifests }) => manifests?.[pod]?.old)?.manifests?.[pod]?.old;
   return old && unmasked(at, pod, old);
 }
 

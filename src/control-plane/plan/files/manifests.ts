@@ -11,12 +11,13 @@ import { describeManifestDrift } from "../../../nodes/drift";
 import { isEtcdPod } from "../../../nodes/etcd/pod";
 import { isFileDrift } from "../../../nodes/files/drift";
 import { type FileRecord, type FileRecordNote, sha256Of } from "../../../nodes/files/record";
-import { type NodeObservation, valueIn } from "../../../nodes/observation";
+import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { manifestWrite } from "../../../nodes/plan/steps";
 import type { NodeStep } from "../../../nodes/steps";
 import type { WriteManifestStep } from "../../../nodes/steps/write-manifest";
 import { podDigest } from "../changes/applied-pods";
+import type { Cluster } from "../changes/flag-rules";
 import { guardedSettingsOf } from "../changes/last-applied";
 import { manifestPod } from "../changes/live-pod";
 import { apiChecks, type FileChange, type FileNode, hasManifestDrift, isWorking, openRecords } from "./components";
@@ -68,7 +69,25 @@ export function isStillDeclared({ digest, manifests = {} }: FileRecord, declared
   );
 }
 
-export function manifestPathOf({ controlPlane }: FileNode, pod: string): string {
+/**
+ * Returns the records of the changes that the node has taken back, and that are still declared. Records that could not be read are not
+ * among them: `refuseUncheckedEdits` covers those.
+ */
+export function rejectionsOn({ node, declared }: Pick<FileNode, "node" | "declared">): readonly FileRecord[] {
+  return (valueIn(node.files)?.records ?? []).filter(
+    (record) => record.state !== "pending" && isStillDeclared(record, declared),
+  );
+}
+
+/** Returns the rejections of every observed node. */
+export function allRejections({ controlPlane, observations }: Cluster): readonly FileRecord[] {
+  return Object.entries(controlPlane.nodes).flatMap(([name, declared]) => {
+    const node = observedNode(observations, name);
+    return node === undefined ? [] : rejectionsOn({ node, declared });
+  });
+}
+
+export function manifestPathOf({ controlPlane }: Pick<FileNode, "controlPlane">, pod: string): string {
   return posix.join(controlPlane.manifestDirectory, manifestFileName(pod));
 }
 
@@ -94,7 +113,7 @@ export function manifestChanges(
   files: readonly FileChange[],
   observations: readonly NodeObservation[],
 ): readonly FileChange[] {
-  const records = observations.flatMap((node) => (node.kind === "observed" && valueIn(node.files)?.records) || []);
+  const rejections = allRejections({ controlPlane: at.controlPlane, observations });
   const isWithFile = (pod: string): boolean =>
     files.some(({ restart }) => restart.includes(pod)) ||
     openRecords(at).some(({ path, restart }) => path !== manifestPathOf(at, pod) && restart.includes(pod));
@@ -104,7 +123,7 @@ export function manifestChanges(
     const path = manifestPathOf(at, pod);
     const manifests = changingManifests(at, [pod]);
     // A pod that is down has no way back, but must not get a rejected manifest either.
-    const isRejected = records.some((record) => record.path === path && record.state !== "pending");
+    const isRejected = rejections.some((record) => record.path === path);
     const isTried =
       tried.includes(path) &&
       (manifests[pod]?.old !== undefined || isRejected) &&
@@ -129,9 +148,7 @@ export function manifestChanges(
 
 /** Checks whether the node has its old manifest again, after the declared one has failed. */
 export function isTakenBack(at: FileNode, pod: string): boolean {
-  const record = valueIn(at.node.files)?.records?.find(({ path }) => path === manifestPathOf(at, pod));
-  if (record === undefined || record.state === "pending") return false;
-  return isStillDeclared(record, at.declared) && hasOldManifest(at, pod, record);
+  return rejectionsOn(at).some((record) => record.path === manifestPathOf(at, pod) && hasOldManifest(at, pod, record));
 }
 
 /** Checks whether the node has the manifest that the record is for. */

@@ -21,7 +21,7 @@ import {
   runsPods,
   statusOf,
 } from "./components";
-import { hasDriftAt, isStillDeclared, podAt } from "./manifests";
+import { hasDriftAt, podAt, rejectionsOn } from "./manifests";
 import { isMissingInput } from "./missing-inputs";
 import { isUnloaded } from "./verification";
 
@@ -91,10 +91,9 @@ export function refuseRejected(
   const lastApiServer =
     atRisk.includes("kube-apiserver") && hasLostPeers(at, "kube-apiserver", nodes) ? at.node.node : undefined;
   for (const other of nodes) {
-    const { node, declared } = other;
-    const record = valueIn(node.files)?.records?.find((candidate) => candidate.path === path);
-    if (record === undefined || record.state === "pending" || !isStillDeclared(record, declared)) continue;
-    if (record.state === "rejected" && !hasDriftAt(other, path)) continue;
+    const { node } = other;
+    const record = rejectionsOn(other).find((candidate) => candidate.path === path);
+    if (record === undefined || (record.state === "rejected" && !hasDriftAt(other, path))) continue;
     const isManifest = podAt(other, path) !== undefined;
     const pods = Object.entries(record.manifests ?? {}).flatMap(([pod, { old }]) => (old && !isManifest ? [pod] : []));
     const what = isManifest ? "manifest" : `file${record.manifests ? " or manifest" : ""}`;

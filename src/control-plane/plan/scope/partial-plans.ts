@@ -1,11 +1,10 @@
 // Narrows a plan for the Pulumi resources that declare only one pod or one service, rather than an entire control plane.
 
-import { posix } from "node:path";
 import { advice, quorate } from "../../../core/advice";
-import { manifestFileName } from "../../../nodes/declaration";
 import { type NodeObservation, seen, valueIn } from "../../../nodes/observation";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
+import { manifestPathOf } from "../files/manifests";
 import type { ScopeFacts } from "../holds/facts";
 import { type Hold, noHold } from "../holds/hold";
 
@@ -21,14 +20,13 @@ export function holdUndeclared({ steps }: Plan, { declares, observations }: Scop
 
 /** Hides the records of the changes that other resources have made. */
 export function withOwnRecords(
-  { nodes, manifestDirectory }: ControlPlaneDeclaration,
+  controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
 ): readonly NodeObservation[] {
   return observations.map((node) => {
     if (node.kind !== "observed" || node.files?.kind !== "seen") return node;
-    const own = Object.keys(nodes[node.node]?.staticPods ?? {}).map((pod) =>
-      posix.join(manifestDirectory, manifestFileName(pod)),
-    );
+    const pods = Object.keys(controlPlane.nodes[node.node]?.staticPods ?? {});
+    const own = pods.map((pod) => manifestPathOf({ controlPlane }, pod));
     const records = node.files.value.records?.filter(({ path }) => own.includes(path)) ?? [];
     return { ...node, files: seen({ ...node.files.value, records }) };
   });
