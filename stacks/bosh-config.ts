@@ -121,7 +121,7 @@ export const checksConfig = {
 export const quorumGroupsConfig = z
   .array(text)
   .describe(
-    "Instance groups with a quorum that quorate cannot query, such as Galera. They are repaired one instance at a time.",
+    "Instance groups that form a quorum. Those that run etcd, MySQL, Consul, RabbitMQ or ZooKeeper need no entry.",
   );
 
 /** Converts group names to the resource's `quorumGroups` argument. */

@@ -279,6 +279,7 @@ describe("source files", () => {
       "src/adapters/script-run.ts",
       "src/adapters/verbose-nodes.ts",
       "src/bosh/director/bosh-nodes.ts",
+      "src/bosh/director/set-aside-nodes.ts",
       "src/runs/open/real-nodes.ts",
       "src/simulator/checkers/freshness.ts",
       "src/simulator/simulated-nodes.ts",

@@ -4,6 +4,7 @@
 import { memoized } from "../core/memoized";
 import type { BoshStepOutcome, UntouchedInstance } from "./carry-out";
 import { type InstanceRef, instanceName } from "./deployment";
+import type { BoshProblem } from "./problem";
 import { type BoshStep, changedInstances } from "./step";
 
 /** A step taken in this run, and its result. */
@@ -14,6 +15,8 @@ export interface BoshAttempt {
   readonly message: string | undefined;
   /** Instances that the step targeted but did not act on. Undefined if it acted on all of them. */
   readonly untouched?: readonly UntouchedInstance[] | undefined;
+  /** What a scan has found. The director forgets it with the first cloud check. */
+  readonly problems?: readonly BoshProblem[];
 }
 
 export function attemptOf(step: BoshStep, outcome: Exclude<BoshStepOutcome, { kind: "waited" }>): BoshAttempt {
@@ -22,7 +25,8 @@ export function attemptOf(step: BoshStep, outcome: Exclude<BoshStepOutcome, { ki
       ? changedInstances(step).map((instance) => ({ instance, why: outcome.message }))
       : outcome.untouched;
   const message = outcome.kind === "done" ? undefined : outcome.message;
-  return { step, isDone: outcome.kind === "done", message, untouched };
+  const found = outcome.kind === "done" && outcome.problems !== undefined && { problems: outcome.problems };
+  return { step, isDone: outcome.kind === "done", message, untouched, ...found };
 }
 
 /** Returns the `untouched` entry for an instance, or undefined if the attempt did not skip that instance. */
@@ -64,8 +68,6 @@ export function completedBoshSteps(attempts: readonly BoshAttempt[]): readonly B
     .map(({ step, untouched = [] }) => {
       if (!("targets" in step)) return step;
       const skipped = new Set(untouched.map(({ instance }) => instanceName(instance)));
-      const resolved = step.targets.filter(({ instance }) => !skipped.has(instanceName(instance)));
-      // Drop `isSuspected`: the scan confirmed these problems.
-      return { ...step, targets: resolved.map(({ instance, preferences }) => ({ instance, preferences })) };
+      return { ...step, targets: step.targets.filter(({ instance }) => !skipped.has(instanceName(instance))) };
     });
 }

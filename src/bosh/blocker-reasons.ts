@@ -3,16 +3,69 @@
 import type { Explanation } from "../core/blocker";
 import { oneInstanceSince } from "./director-version";
 
+/** The causes that defeat a remedy. */
+export const causeReasons = {
+  "zone-down": {
+    meaning:
+      "Every VM in the zone is unresponsive. One VM is rebooted, and the others only if it comes back. None is deleted.",
+    cause: "The zone's hosts have lost power, or its network is down.",
+    act: "Bring the zone's hosts back online; if they are, power on one of its VMs. Then run `quorate up` again.",
+    avoid: "Do not recreate VMs in that zone. BOSH would delete the old VM and find no host for the new one.",
+  },
+  "agents-silent": {
+    meaning:
+      "No agent in the deployment responds to the director, and none of another deployment is known to. No VM is changed.",
+    cause:
+      "The director's message bus (NATS) is down, its certificates have expired, the network to the agents is down, or all VMs are off.",
+    act: "On the director VM, check `monit summary`, disk space and the expiry of the NATS certificates. Check in the IaaS whether the VMs are on.",
+    avoid: "Do not recreate VMs: the new agents would be unreachable too, and the jobs on the old VMs may still work.",
+  },
+  "director-certificate-expired": {
+    meaning:
+      "A certificate of the director's message bus (NATS) or blobstore has expired. No VM is rebooted or replaced.",
+    cause:
+      "These certificates usually last one year. An agent that is still connected keeps working until it connects again.",
+    act: "Rotate the director's certificates, and deploy as BOSH's guide to that rotation says. `bosh env --details` lists them.",
+    avoid: "Do not reboot or recreate VMs before that: their agents could not connect.",
+  },
+  "vm-disk-full": {
+    meaning: "A file system on the VM is full, so its jobs cannot write to it.",
+    cause: "Logs, old packages or data have filled it. `bosh instances --vitals` shows the usage of each disk.",
+    act: "Use `bosh ssh` to find and remove the files that fill it, or give the instance group a larger disk and deploy.",
+    avoid: "Do not recreate the VM to fix a full persistent disk: the new VM gets the same disk.",
+  },
+  "job-certificate-expired": {
+    meaning: "A process fails, and a certificate among its job's files has expired. Its VM is not replaced.",
+    cause: "The certificate was not rotated in time.",
+    act: "Rotate the certificate in CredHub, Ops Manager or the variables file, and deploy.",
+    avoid: "Do not recreate the VM: the new VM gets the same certificate.",
+  },
+  "database-without-quorum": {
+    meaning:
+      "Most members of a database such as MySQL are down. Their processes are restarted, but their VMs are not replaced.",
+    cause: "A Galera cluster that has lost its quorum does not start again by itself.",
+    act: "Bootstrap the database as its release describes, for MySQL with `bosh run-errand bootstrap`. Then run `quorate up` again.",
+    avoid: "Do not recreate the members: a new VM gets the same data, and cannot join either.",
+  },
+  "etcd-not-running": {
+    meaning: "etcd fails on a master, or has no quorum. The jobs that depend on it are repaired afterwards.",
+    cause: "Only a ControlPlane resource that declares etcd can check a member's data before it starts.",
+    act: "If the program has no ControlPlane that declares etcd and depends on the deployment, `quorate init DIR --deployment NAME` writes one that does.",
+    avoid: "Do not restart etcd or recreate the VM. On an empty store, etcd may start a new cluster.",
+  },
+} as const satisfies Readonly<Record<string, Explanation>>;
+
 export const boshReasons = {
+  ...causeReasons,
   "quorum-unknown": {
     meaning: "An instance in a quorum group is not repaired, because the group's quorum status is unknown.",
     cause: "The group's etcd is not declared, or could not be queried.",
     act: "Declare `quorate:etcd`. `quorate capture -s STACK --deployment NAME` writes it.",
   },
   "quorum-would-be-lost": {
-    meaning: "The instance is not repaired, because too few healthy voters would remain.",
-    cause: "Another member of the same group is down.",
-    act: "Recover another member first. If quorum is already lost, restore it first.",
+    meaning: "The instance is not repaired, because it votes or may vote, and too few working voters would remain.",
+    cause: "Another member of the same group is down, stopped or silent.",
+    act: "Recover the other member first. A member that is shown to be down is repaired without a quorum.",
   },
   "disk-needs-a-decision": {
     meaning: "The director offers no resolution for a disk problem that avoids data loss.",
@@ -20,24 +73,11 @@ export const boshReasons = {
     act: "Inspect the disk in the IaaS. Then run `bosh cck` and choose a resolution manually.",
     avoid: "Do not let `bosh cck` choose a resolution automatically: it may discard the disk.",
   },
-  "zone-down": {
-    meaning: "Every VM in the zone is unresponsive. VMs that a reboot did not recover are not recreated.",
-    cause: "The zone's hosts have lost power, or its network is down.",
-    act: "Bring the zone's hosts back online. Then run `quorate up` again.",
-    avoid: "Do not recreate VMs in that zone. BOSH would delete the old VM and find no host for the new one.",
-  },
-  "agents-silent": {
-    meaning: "No agent in the deployment responds to the director.",
-    cause:
-      "The director's message bus (NATS) is down, its certificates have expired, or the network to the agents is down.",
-    act: "On the director VM, check `monit summary`, disk space and the expiry of the NATS certificates. Check whether agents in other deployments respond.",
-    avoid: "Do not recreate VMs: the new agents would be unreachable too, and the jobs on the old VMs still work.",
-  },
-  "vm-disk-full": {
-    meaning: "A file system on the VM is full, so its jobs cannot write to it.",
-    cause: "Logs, old packages or data have filled it. `bosh instances --vitals` shows the usage of each disk.",
-    act: "Use `bosh ssh` to find and remove the files that fill it, or give the instance group a larger disk and deploy.",
-    avoid: "Do not recreate the VM to fix a full persistent disk: the new VM gets the same disk.",
+  "trial-failed": {
+    meaning: "A repair did not help the first VM that it was tried on, so it is not repeated on the others.",
+    cause: "The VMs probably share a cause that the repair does not remove, or the IaaS cannot create VMs.",
+    act: "Read the director's task and the instance's logs. If that VM has a problem of its own, accept the printed risk.",
+    avoid: "Do not delete more VMs while one could not be created again.",
   },
   "not-observed": {
     meaning: "The agents were not queried, so the state of the instances is unknown.",

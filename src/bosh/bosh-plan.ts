@@ -5,11 +5,13 @@ import type { Risk } from "../core/consent/risk";
 import type { GateReason } from "../core/gate";
 import type { Plan } from "../core/plan";
 import type { Version } from "../core/version";
+import type { Section } from "../nodes/observation";
 import type { BoshAttempt } from "./attempt";
-import type { boshReasons } from "./blocker-reasons";
+import type { boshReasons, causeReasons } from "./blocker-reasons";
 import type { DiagnosedInstance } from "./condition";
-import type { BoshInstance, InstancePlacement, InstanceRef } from "./deployment";
+import type { BoshInstance, DirectorCertificate, InstancePlacement, InstanceRef } from "./deployment";
 import type { GroupQuorum, MonitObservation } from "./director-access";
+import type { ManifestSummary } from "./manifest-summary";
 import type { MaxInFlight } from "./max-in-flight";
 import type { BoshProblem } from "./problem";
 import type { ResurrectionState } from "./resurrection";
@@ -22,6 +24,8 @@ export interface QuorumGroup {
   readonly group: string;
   /** True if its members run etcd, so a snapshot can be taken. */
   readonly hasEtcd: boolean;
+  /** True if the program declares no etcd for it. If its members cannot be queried, the agents' reports are then enough. */
+  readonly isFound?: true;
 }
 
 export interface BoshDeploymentDeclaration {
@@ -35,7 +39,7 @@ export interface BoshDeploymentDeclaration {
   readonly accept?: readonly string[] | undefined;
   /** How often the health monitor reads resurrection configs. Default: 60. */
   readonly monitorIntervalSeconds?: number;
-  /** One or more zones are down. Instead of querying each agent, one cloud check finds and resolves all problems. */
+  /** One or more zones are down. Instead of querying each agent, one scan finds the problems. */
   readonly isMassRecovery: boolean;
 }
 
@@ -71,6 +75,13 @@ export interface BoshObservation {
   readonly monit: ReadonlyMap<string, MonitObservation>;
   /** Keyed by group. A quorum group without an entry counts as unknown. */
   readonly quorums: ReadonlyMap<string, GroupQuorum>;
+  /** Whether each silent member of a quorum group answers on the network, keyed by "group/uuid". No entry: unknown. */
+  readonly probes?: ReadonlyMap<string, boolean> | undefined;
+  /** The next three are only read if an instance needs repair, or to check whether one could be repaired. */
+  readonly manifest?: Section<ManifestSummary> | undefined;
+  readonly certificates?: readonly DirectorCertificate[] | undefined;
+  /** What the agents of other deployments do, if none of this deployment responds. */
+  readonly otherAgents?: "respond" | "silent" | undefined;
   /** The deployment's queued and running tasks, except read-only ones. */
   readonly tasks: readonly DirectorTask[];
   readonly resurrection: ResurrectionState;
@@ -94,6 +105,26 @@ export interface DeploymentCase {
   readonly observation: BoshObservation;
 }
 
+/** A cause of faults that lies outside the VMs, or that a new VM would have too. */
+export interface BoshCause {
+  readonly code: keyof typeof causeReasons;
+  /** The deployment, a zone, a quorum group or an instance. */
+  readonly where: string;
+  readonly text: string;
+  /** The instances whose condition it explains. */
+  readonly explains: readonly DiagnosedInstance[];
+  /** The instances whose remedies it defeats. */
+  readonly affects: readonly DiagnosedInstance[];
+  /** The lowest harm level of those remedies. Undefined if it defeats none. */
+  readonly defeats: number | undefined;
+}
+
+/** The declaration has the quorum groups that were found, too. */
+export interface DiagnosedCase extends DeploymentCase {
+  readonly diagnoses: readonly DiagnosedInstance[];
+  readonly causes: readonly BoshCause[];
+}
+
 /** Stable blocker codes. */
 export type BoshBlockerReason = keyof typeof boshReasons | "several-nodes-down" | GateReason;
 
@@ -103,8 +134,9 @@ export type BoshBlocker = Blocker<BoshBlockerReason>;
 export interface BoshPlan extends Plan<DiagnosedInstance, BoshStep, BoshBlockerReason> {
   /** Every instance, sorted by name. */
   readonly diagnoses: readonly DiagnosedInstance[];
+  readonly causes?: readonly BoshCause[];
   /**
-   * Blockers for repairs that must wait until the ControlPlane resource has repaired etcd on other members. They are kept out of
+   * Blockers for repairs that must wait until a ControlPlane resource has repaired etcd. They are kept out of
    * `blockers`, because they must not block that etcd repair.
    */
   readonly putOff: readonly BoshBlocker[];

@@ -4,6 +4,7 @@
 import type { Clock } from "../core/clock";
 import type { InstanceRef } from "./deployment";
 import type { BoshClients, PauseHolder, TaskProgress } from "./director-access";
+import type { BoshProblem } from "./problem";
 import type { TaskOutcome } from "./task";
 
 export interface StepAccess extends BoshClients {
@@ -18,8 +19,8 @@ export interface StepAccess extends BoshClients {
 /** An instance that a step targeted but did not act on. The same repair can be tried on it again. */
 export interface UntouchedInstance {
   readonly instance: InstanceRef;
-  /** Why the director did nothing. Undefined if another instance in the same group must be repaired first. */
-  readonly why: string | undefined;
+  /** Why the director did nothing. */
+  readonly why: string;
 }
 
 /** What a step waited for: the end of the task that held the deployment lock ("task"), or the expiry of the lock ("lapse"). */
@@ -30,6 +31,8 @@ export type BoshStepOutcome =
       readonly kind: "done";
       /** An optional one-sentence note for the operator. */
       readonly note?: string;
+      /** What a scan has found. */
+      readonly problems?: readonly BoshProblem[];
       /** Instances that the step targeted but did not act on. */
       readonly untouched?: readonly UntouchedInstance[];
     }

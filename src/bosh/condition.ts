@@ -11,6 +11,7 @@ export interface FailingProcess {
   readonly monitStatus: string | undefined;
   /** Why monit can neither start nor stop the process; undefined if it can, or if monit was not queried. */
   readonly obstacle: string | undefined;
+  readonly expiredCertificate?: string | undefined;
 }
 
 export type InstanceCondition =
@@ -43,6 +44,12 @@ export interface DiagnosedInstance {
   readonly vmCid: string | undefined;
   readonly condition: InstanceCondition;
   readonly fullDisks: readonly FullDisk[];
+  /** True if the director has a VM on record whose agent did not respond. An ignored or stopped instance can be silent too. */
+  readonly isSilent?: boolean;
+}
+
+export function failingProcesses(condition: InstanceCondition): readonly FailingProcess[] {
+  return condition.kind === "process-failing" ? condition.processes : [];
 }
 
 export const etcdProcess = "etcd";
@@ -50,14 +57,15 @@ export const etcdProcess = "etcd";
 /**
  * Checks whether etcd is failing on a responsive VM. BOSH must not repair this: both a monit restart and a new VM with the same disk
  * would start etcd on a data directory that has not been checked against the quorum. The control plane's plan repairs it instead.
+ * But only a new VM brings back etcd's own job files.
  */
 export function isEtcdFailing(condition: InstanceCondition): boolean {
-  return condition.kind === "process-failing" && condition.processes.some(({ name }) => name === etcdProcess);
+  return failingProcesses(condition).some(({ name, obstacle }) => name === etcdProcess && obstacle === undefined);
 }
 
 /** Checks whether etcd is the only failing process. */
 export function isOnlyEtcdFailing(condition: InstanceCondition): boolean {
-  return isEtcdFailing(condition) && condition.kind === "process-failing" && condition.processes.length === 1;
+  return isEtcdFailing(condition) && failingProcesses(condition).length === 1;
 }
 
 /** Checks whether the condition needs a repair. */

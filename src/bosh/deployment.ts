@@ -38,8 +38,20 @@ export interface InstancePlacement {
   readonly zone: string | undefined;
   /** The VM's id in the IaaS; undefined when the director has no VM for the instance. */
   readonly vmCid: string | undefined;
+  /** The VM's first IP address. Old directors do not list it. */
+  readonly address?: string | undefined;
   /** False for errands and hard-stopped instances, which are expected to have no VM. */
   readonly expectsVm: boolean;
+}
+
+/** One of the director's own certificates. */
+export interface DirectorCertificate {
+  /** Its property in the director's manifest, such as "nats.tls.ca". */
+  readonly name: string;
+  /** An ISO 8601 time. */
+  readonly expiry: string;
+  readonly daysLeft: number;
+  readonly isExpired: boolean;
 }
 
 /** A VM file system that is full or nearly full. */

@@ -2,7 +2,7 @@
 // handles URLs, headers and ranges.
 
 import type { Section } from "../nodes/observation";
-import type { BoshInstance, DirectorInfo, InstancePlacement, InstanceRef } from "./deployment";
+import type { BoshInstance, DirectorCertificate, DirectorInfo, InstancePlacement, InstanceRef } from "./deployment";
 import type { LoadBalancers } from "./load-balancers";
 import type { ManifestSummary } from "./manifest-summary";
 import type { MaxInFlight } from "./max-in-flight";
@@ -56,6 +56,10 @@ export type ShellOutcome =
 /** Access to one director. An unreachable director throws a RecoveryError; a failed task is returned as a value. */
 export interface DirectorAccess {
   observeDirector(): Promise<DirectorInfo>;
+  /** Lists the director's own certificates. Returns "unknown" after any failure. */
+  observeCertificates(): Promise<Section<readonly DirectorCertificate[]>>;
+  /** Lists the names of the deployments that the client may see. Returns "unknown" after any failure. */
+  observeDeployments(): Promise<Section<readonly string[]>>;
   /** Lists instances and VMs from the director's database, sorted by instance. Starts no task and queries no agent. */
   observePlacements(deployment: string): Promise<readonly InstancePlacement[]>;
   /** Lists instances with their processes. Queues a task that queries every agent, so avoid it on an overloaded director. */
@@ -116,6 +120,8 @@ export interface MonitProcess {
   readonly hasJobDirectory: boolean;
   /** The path of the executable that monit would run, if it is missing. */
   readonly missingExecutable: string | undefined;
+  /** The path of an expired certificate among the files of the process's job. */
+  readonly expiredCertificate?: string | undefined;
 }
 
 export type MonitObservation =
@@ -126,6 +132,8 @@ export type MonitObservation =
 export interface InstanceAccess {
   /** Reads monit's status. Never throws for an unhealthy instance. */
   observeMonit(deployment: string, instance: InstanceRef): Promise<MonitObservation>;
+  /** Returns whether each address answers a connection from `from`. An address is left out if that could not be told. */
+  probeVms(deployment: string, from: InstanceRef, addresses: readonly string[]): Promise<ReadonlyMap<string, boolean>>;
   /** Runs `monit restart PROCESS`. Throws if monit did not accept the command; the restart then does not count as tried. */
   restartProcess(deployment: string, instance: InstanceRef, process: string): Promise<void>;
 }
@@ -146,11 +154,14 @@ export type GroupQuorum =
 
 /** Queries the members of a quorum group directly, and takes snapshots. */
 export interface QuorumAccess {
-  /** Returns a group's quorum status. Never throws for unhealthy members; an "unknown" result gives the reason. */
-  observeQuorum(deployment: string, group: string): Promise<GroupQuorum>;
   /**
-   * Takes a snapshot from a healthy member other than `except`, verifies it and stores it outside the cluster. On failure, the
-   * result gives the reason.
+   * Returns a group's quorum status. Never throws for unhealthy members; an "unknown" result gives the reason. If the group's etcd is not
+   * declared, it is discovered on the instances with these UUIDs.
+   */
+  observeQuorum(deployment: string, group: string, ids?: readonly string[]): Promise<GroupQuorum>;
+  /**
+   * Takes a snapshot from a healthy member, verifies it and stores it outside the cluster. `except` is used only if it is the only
+   * one. On failure, the result gives the reason.
    */
   takeSnapshot(deployment: string, group: string, except?: InstanceRef): Promise<SnapshotOutcome>;
 }

@@ -7,6 +7,7 @@ import { plainMessages } from "../core/mistake";
 import {
   type BoshInstance,
   compareInstances,
+  type DirectorCertificate,
   type DirectorInfo,
   type FullDisk,
   type InstancePlacement,
@@ -33,6 +34,7 @@ const placementSchema = z.object({
   index: z.number().nullish(),
   az: optionalText,
   cid: optionalText,
+  ips: z.array(z.string()).nullish(),
   expects_vm: z.boolean(),
 });
 
@@ -142,9 +144,24 @@ export function parsePlacements(text: string): readonly InstancePlacement[] {
       index: item.index ?? undefined,
       zone: item.az ?? undefined,
       vmCid: item.cid ?? undefined,
+      address: item.ips?.[0],
       expectsVm: item.expects_vm,
     }))
     .sort((a, b) => compareInstances(a.instance, b.instance));
+}
+
+/** `GET /deployments`. */
+export function parseDeploymentNames(text: string): readonly string[] {
+  return decode(z.array(z.object({ name: z.string() })), text, "GET /deployments").map(({ name }) => name);
+}
+
+const certificateSchema = z.object({ certificate_path: z.string(), expiry: z.string(), days_left: z.number() });
+
+/** `GET /director/certificate_expiry`. The director rounds the days down. */
+export function parseCertificates(text: string): readonly DirectorCertificate[] {
+  return decode(z.array(certificateSchema), text, "GET /director/certificate_expiry").map(
+    ({ certificate_path: name, expiry, days_left: daysLeft }) => ({ name, expiry, daysLeft, isExpired: daysLeft < 0 }),
+  );
 }
 
 /** The NDJSON result of `GET /deployments/D/instances?format=full`. */

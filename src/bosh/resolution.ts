@@ -19,8 +19,6 @@ export interface ResolutionPreference {
 export interface ProblemTarget {
   readonly instance: InstanceRef;
   readonly preferences: readonly ResolutionPreference[];
-  /** No problem is known yet; the scan shows whether there is one. */
-  readonly isSuspected?: true;
 }
 
 /** Old directors use the name `recreate_vm_skip_post_start` for `recreate_vm_without_wait`. */
@@ -37,6 +35,9 @@ export const recreateFirst: readonly ResolutionPreference[] = [
   { type: "unresponsive_agent", names: recreateNames },
   { type: "missing_vm", names: recreateNames },
 ];
+
+/** Deletes nothing: if the scan finds the VM after all, it is left alone. */
+export const createMissing: readonly ResolutionPreference[] = [{ type: "missing_vm", names: recreateNames }];
 
 /** Reattaches a disk that is not mounted correctly. A disk is never discarded. */
 export const reattachDisk: readonly ResolutionPreference[] = [
@@ -58,9 +59,9 @@ export interface UnresolvedTarget {
   readonly instance: InstanceRef;
   /**
    * Why the instance got no resolution. "no-problem": its agent has recovered. "not-offered": the director offers none of the preferred
-   * resolutions. "one-of-group": another member of its quorum group is repaired first.
+   * resolutions.
    */
-  readonly why: "no-problem" | "not-offered" | "one-of-group";
+  readonly why: "no-problem" | "not-offered";
 }
 
 /**
@@ -73,13 +74,11 @@ export interface UnresolvedTarget {
 export function assignResolutions(
   problems: readonly BoshProblem[],
   targets: readonly ProblemTarget[],
-  oneOfGroups: readonly string[],
   known: readonly InstanceIdentifiers[],
 ) {
   const unanswered: UnresolvedTarget[] = [];
   const given: ChosenResolution[] = [];
   const chosen = new Map<number, string>();
-  const takenGroups = new Set<string>();
   // Look up each problem's instance only once: a zone outage causes hundreds of problems among thousands of instances.
   const subjects = problems.map((problem) => problemInstance(problem, known));
   for (const { instance, preferences } of targets) {
@@ -88,12 +87,7 @@ export function assignResolutions(
       return subject !== undefined && isSameInstance(subject, instance);
     });
     const wanted = own.filter(({ type }) => preferences.some((preference) => preference.type === type));
-    const isTaken = takenGroups.has(instance.group);
-    if (wanted.length === 0 || isTaken) {
-      unanswered.push({ instance, why: isTaken ? "one-of-group" : "no-problem" });
-      continue;
-    }
-    if (oneOfGroups.includes(instance.group)) takenGroups.add(instance.group);
+    if (wanted.length === 0) unanswered.push({ instance, why: "no-problem" });
     for (const problem of wanted) {
       const name = chooseResolution(problem, preferences);
       if (name === undefined) {

@@ -155,3 +155,8 @@ export function isNodeInTitle(step: Step): boolean {
 export function stepKey(step: Step): string {
   return `${step.kind} ${step.node} ${subjectOf(step)}`;
 }
+
+/** Checks whether the step changes the etcd member of the node that it runs on. */
+export function changesMember(step: Step): boolean {
+  return isEtcdStep(step) && !isWait(step) && etcdStepKind(step).sparesItsNode !== true;
+}

@@ -149,6 +149,11 @@ const readingsSchema = z.record(
   ]),
 );
 
+const setAsideBy = z
+  .enum(["bosh stop", "bosh ignore"])
+  .optional()
+  .describe("The command with which an operator has told BOSH to leave the node alone.");
+
 export const observedNodeSchema = z.object({
   schemaVersion: z.literal(nodeObservationVersion),
   kind: z.literal("observed"),
@@ -194,6 +199,7 @@ export const observedNodeSchema = z.object({
     .describe(
       "How and when each section was obtained. A reused section was checked and had not changed. Absent: every section was read.",
     ),
+  setAsideBy,
 });
 
 export const unreachableNodeSchema = z.object({
@@ -205,6 +211,7 @@ export const unreachableNodeSchema = z.object({
   address: z.string().optional().describe("The address that ssh could not connect to, if ssh reported it."),
   isSlow: z.boolean().optional().describe("True if the host is up but the login or the probe timed out."),
   isDenied: z.boolean().optional().describe("True if the BOSH director does not allow this client to open a shell."),
+  setAsideBy,
 });
 
 export const nodeObservationSchema = z.discriminatedUnion("kind", [observedNodeSchema, unreachableNodeSchema]);

@@ -64,6 +64,10 @@ export const declaredResources = {
     outputs: z.strictObject({
       status: statusOfNodes,
       lastApplied,
+      finishedHandovers: z
+        .array(z.string())
+        .optional()
+        .describe("The `handover` of each BoshDeployment whose repair the last up went on with, after that of etcd."),
       lastAuthorities: recordedCasSchema.optional().describe("The key IDs of the CAs as of the last up, by path."),
       etcdVerdict: z
         .string()
@@ -157,8 +161,9 @@ export const declaredResources = {
       putOff: z
         .array(z.string())
         .describe(
-          "Repairs that were deferred until etcd is repaired on other members, one message each. An up that defers a repair fails.",
+          "Repairs that wait for etcd, one message each. The ControlPlane of the masters finishes them. Without one, the up fails.",
         ),
+      handover: z.string().optional().describe("Identifies the repairs that this up has left to the ControlPlane."),
       recoveredOutage: z
         .string()
         .optional()

@@ -16,6 +16,7 @@ import type { PluginHistory } from "../stack/plugin-history";
 import { socketScheme } from "../wire/private-listener";
 import { boshDeploymentResource } from "./bosh/deployment";
 import { foundationResource } from "./bosh/foundation";
+import { Masters } from "./bosh/masters";
 import { boshResurrectionResource } from "./bosh/resurrection";
 import { controlPlaneResource } from "./control-plane";
 import { SharedNodes } from "./control-plane/shared-nodes";
@@ -35,13 +36,14 @@ async function main(): Promise<void> {
   // Only quorate's embedded engine has a Unix socket as its address.
   const isEmbedded = engineAddress?.startsWith(socketScheme) === true;
   const nodes = new SharedNodes(openNodes, isEmbedded);
+  const masters = new Masters();
   const types = [
-    controlPlaneResource(nodes.open),
+    masters.controlPlane(controlPlaneResource(nodes.open)),
     staticPodResource(nodes.open),
     nodeServiceResource(nodes.open),
     recoveryInventoryResource(observeSite),
     controlPlaneBackupResource(nodes.open, localBackupStore),
-    boshDeploymentResource(openBoshFrom(openDirector)),
+    boshDeploymentResource(openBoshFrom(openDirector), masters),
     boshResurrectionResource(openDirector),
     foundationResource(openDirector),
   ];

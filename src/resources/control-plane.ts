@@ -72,8 +72,12 @@ export class ControlPlane extends generated.ControlPlane {
     );
     const inputs = { ...controlPlane, nodes: expanded as generated.ControlPlaneArgs["nodes"] };
     super(name, inputs, ignoreChanges === undefined ? options : { ...options, ignoreChanges });
+    controlPlanes.push(this);
   }
 }
+
+/** The control planes that the program has declared so far. */
+export const controlPlanes: ControlPlane[] = [];
 
 type InputMap<T> = pulumi.Input<Readonly<Record<string, pulumi.Input<T>>>>;
 

@@ -25,6 +25,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "etcd",
   "status",
   "lastApplied",
+  "finishedHandovers",
   "lastAuthorities",
   "etcdVerdict",
   "etcdLastRevision",
@@ -108,6 +109,8 @@ export interface ControlPlaneOutputs {
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
   /** What up last applied, by node and by pod or file: image versions, and digests that tell an edit from a change on the node. */
   readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
+  /** The `handover` of each BoshDeployment whose repair the last up went on with, after that of etcd. */
+  readonly finishedHandovers: pulumi.Output<readonly string[] | undefined>;
   /** The key IDs of the CAs as of the last up, by path. */
   readonly lastAuthorities: pulumi.Output<Readonly<Record<string, readonly string[]>> | undefined>;
   /** The state of the etcd cluster, such as "healthy". Set only if etcd is declared. */
@@ -477,6 +480,7 @@ export class BoshDeployment extends resourceClass<BoshDeploymentArgs, BoshDeploy
   "status",
   "repairs",
   "putOff",
+  "handover",
   "recoveredOutage",
 ]) {}
 
@@ -486,7 +490,7 @@ export interface BoshDeploymentArgs {
   readonly director?: pulumi.Input<DirectorArgs>;
   /** The name of the deployment on the director. */
   readonly deployment: pulumi.Input<string>;
-  /** Quorum settings by instance group name. */
+  /** Quorum settings by instance group name. Groups that run etcd, MySQL, Consul, RabbitMQ or ZooKeeper count without an entry. */
   readonly quorumGroups?: pulumi.Input<Readonly<Record<string, pulumi.Input<QuorumGroupArgs>>>>;
   /** Instances, as group/uuid, that must run even if an operator stopped them. */
   readonly mustRun?: pulumi.Input<readonly pulumi.Input<string>[]>;
@@ -494,7 +498,7 @@ export interface BoshDeploymentArgs {
   readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. Default: false. */
   readonly repairSeveral?: pulumi.Input<boolean>;
-  /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name. */
+  /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive ones. One VM is repaired first, and then all others together. Runs once per name. */
   readonly massRecovery?: pulumi.Input<string>;
   /** How often the health monitor reads resurrection configs (`hm.intervals` of the director). Quorate waits one interval before the first destructive step. Default: 60. */
   readonly monitorIntervalSeconds?: pulumi.Input<number>;
@@ -508,7 +512,7 @@ export interface BoshDeploymentOutputs {
   readonly director: pulumi.Output<pulumi.Unwrap<DirectorArgs>>;
   /** The name of the deployment on the director. */
   readonly deployment: pulumi.Output<string>;
-  /** Quorum settings by instance group name. */
+  /** Quorum settings by instance group name. Groups that run etcd, MySQL, Consul, RabbitMQ or ZooKeeper count without an entry. */
   readonly quorumGroups: pulumi.Output<Readonly<Record<string, pulumi.Unwrap<QuorumGroupArgs>>>>;
   /** Instances, as group/uuid, that must run even if an operator stopped them. */
   readonly mustRun: pulumi.Output<readonly string[]>;
@@ -516,7 +520,7 @@ export interface BoshDeploymentOutputs {
   readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. Default: false. */
   readonly repairSeveral: pulumi.Output<boolean>;
-  /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name. */
+  /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive ones. One VM is repaired first, and then all others together. Runs once per name. */
   readonly massRecovery: pulumi.Output<string | undefined>;
   /** How often the health monitor reads resurrection configs (`hm.intervals` of the director). Quorate waits one interval before the first destructive step. Default: 60. */
   readonly monitorIntervalSeconds: pulumi.Output<number>;
@@ -526,8 +530,10 @@ export interface BoshDeploymentOutputs {
   readonly status: pulumi.Output<Readonly<Record<string, string>>>;
   /** The steps of the last repair, one line each. */
   readonly repairs: pulumi.Output<readonly string[]>;
-  /** Repairs that were deferred until etcd is repaired on other members, one message each. An up that defers a repair fails. */
+  /** Repairs that wait for etcd, one message each. The ControlPlane of the masters finishes them. Without one, the up fails. */
   readonly putOff: pulumi.Output<readonly string[]>;
+  /** Identifies the repairs that this up has left to the ControlPlane. */
+  readonly handover: pulumi.Output<string | undefined>;
   /** The name of the last outage that was recovered. Unset if there was none. */
   readonly recoveredOutage: pulumi.Output<string | undefined>;
 }
@@ -1224,7 +1230,7 @@ export interface HostReplacementArgs {
 
 /** A group whose instances form a quorum. */
 export interface QuorumGroupArgs {
-  /** The etcd cluster that the instances run, as in ControlPlane. Members are named by instance UUID and reached as with `bosh ssh`. Omit it for a quorum that Quorate cannot query, such as Galera. Only one instance of such a group is changed at a time. */
+  /** The etcd cluster that the instances run, as in ControlPlane. Members are named by instance UUID and reached as with `bosh ssh`. Default: discovered on the instances, if they run etcd. For another quorum, such as Galera, the agents' reports count. */
   readonly etcd?: pulumi.Input<EtcdArgs>;
 }
 

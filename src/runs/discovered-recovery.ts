@@ -26,11 +26,18 @@ export function recoveryLines(check: RecoveryCheck): readonly string[] {
     blocked: `${countText(check.obstacles.length, "obstacle")} to fix before an outage`,
     "not-checked": "not checked; run `quorate doctor --preflight` once the cluster is healthy",
   };
-  const details = [...check.obstacles, ...check.unchecked].flatMap((finding) => findingLines(finding));
+  const details = [...check.obstacles, ...check.unchecked, ...(check.notes ?? [])].flatMap((finding) =>
+    findingLines(finding),
+  );
   return [`recovery: ${summaries[recoveryStatus(check)]}`, ...details.map((line) => `  ${printable(line)}`)];
 }
 
 /** Returns the fields that `capture --json` prints. */
 export function recoveryFields(check: RecoveryCheck | undefined) {
-  return check && { recoverability: recoveryStatus(check), findings: [...check.obstacles, ...check.unchecked] };
+  return (
+    check && {
+      recoverability: recoveryStatus(check),
+      findings: [...check.obstacles, ...check.unchecked, ...(check.notes ?? [])],
+    }
+  );
 }

@@ -9,7 +9,8 @@ const deployment = new pulumi.Config().require("deployment");
 
 const resurrector = new quorate.BoshResurrection("resurrector", { enabled: true, deployments: [deployment] });
 
-// The masters form a quorum, so only one of them is changed at a time.
+// Quorate finds the masters' etcd. It counts the votes and takes a snapshot before it replaces a master's VM.
+// To repair etcd itself, add a ControlPlane that depends on this resource, as `quorate init` does.
 const cluster = new quorate.BoshDeployment(
   "cluster",
   { deployment, quorumGroups: { master: {} } },

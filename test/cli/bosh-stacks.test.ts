@@ -75,6 +75,17 @@ describe("the stacks behind a BOSH director", function () {
 
     beforeEach(() => begin("pks-lost-job-directory", pks));
 
+    it("fails if etcd is down and the program has no ControlPlane [guard: handover-without-control-plane]", async () => {
+      const masters = practice.director
+        .deployment(pksDeploymentName)
+        .instances.filter(({ group }) => group === "master");
+      for (const { vm } of masters.slice(1)) vm.processes.find(({ name }) => name === "etcd").state = "failing";
+      const { exitCode, output } = await project.up();
+      expect(exitCode, output).to.be.greaterThan(0);
+      expect(output).to.contain("etcd is not running on").and.to.contain("quorate init DIR --deployment");
+      expect(practice.director.world.operations).to.deep.equal([]);
+    });
+
     it("names the failing process, keeps all VMs while no shell can be opened, and checks the service once it runs", async () => {
       const answer = path.join(project.folder, "answer");
       fs.writeFileSync(answer, "pod/a Running\n");
@@ -156,7 +167,7 @@ describe("the stacks behind a BOSH director", function () {
       expect(starts()).to.deep.equal([]);
       const up = await expectExit(project.up(), 0);
       expect(practice.director.isResurrectionOn).to.equal(true);
-      expect(up).to.match(/resolving 16 problems \(15 by reboot\); expected to take about \d+ minutes/);
+      expect(up).to.match(/resolving 1 problem \(1 by reboot\); expected to take about \d+ minutes/);
       expect(up.match(/^ +task \d+: Applying problem resolutions/gm)).to.have.length(16);
       expect(up.match(/: Reboot VM/g)).to.have.length(15);
       expect(up).to.match(/Recreate VM/);
@@ -169,8 +180,8 @@ describe("the stacks behind a BOSH director", function () {
       const drift = await project.preview("--diff", "--expect-no-changes");
       expect(drift.exitCode).to.be.greaterThan(0);
       expect(drift.output).to.match(/enabled\s*: false => true/);
-      expect(preview).to.contain("cloud check to resolve");
-      expect(drift.output).not.to.contain("cloud check to resolve");
+      expect(preview).to.contain("scan for unresponsive");
+      expect(drift.output).not.to.contain("scan for unresponsive");
     });
 
     it("changes nothing when a mandatory rule is violated", async () => {

@@ -14,6 +14,7 @@ import { deploy, restartDuring } from "../../src/bosh/simulated/situations";
 import { cutZonePower, restoreZonePower } from "../../src/bosh/simulated/world";
 import type { JsonObject } from "../../src/core/json";
 import { boshDeploymentResource } from "../../src/provider/bosh/deployment";
+import { Masters } from "../../src/provider/bosh/masters";
 import type { OpenBosh } from "../../src/runs/open/bosh";
 import { practiceClients } from "../bosh/simulated/practice-clients";
 import { breakFluentd, instanceOf, practiceDirector, startMs } from "../bosh/simulated/practice-director";
@@ -41,6 +42,7 @@ const etcd = {
 describe("the BoshDeployment resource", function () {
   this.timeout(60_000);
   let director: SimulatedDirector;
+  let link: Masters;
   let practice: Awaited<ReturnType<typeof openPractice>>;
   let reach: ReturnType<typeof practiceClients>;
 
@@ -59,7 +61,8 @@ describe("the BoshDeployment resource", function () {
           removeLeftUsers: async () => [],
         };
       };
-      return boshDeploymentResource(openBosh);
+      link = new Masters();
+      return boshDeploymentResource(openBosh, link);
     });
   };
   const declare = async (change: JsonObject = {}): Promise<JsonObject> => {
@@ -182,13 +185,13 @@ describe("the BoshDeployment resource", function () {
         const process = instanceOf(director, "master", id).vm?.processes.find(({ name }) => name === "etcd");
         return process ?? expect.fail(`master/${id} has no etcd`);
       });
-      for (const process of peers) Object.assign(process, { state: "failing", isStuck: true, hasJobDirectory: false });
+      for (const process of peers) Object.assign(process, { state: "failing", isStuck: true });
       await practice.provider.create(type, inputs, true);
       expect(practice.text()).to.contain("deferred (quorum-would-be-lost)");
       const outputs = await create(inputs);
       expect((outputs.putOff as readonly string[]).join())
         .to.contain(broken)
-        .and.contain("ControlPlane");
+        .and.contain("ControlPlane that declares etcd");
       expectWording(outputs.putOff as readonly string[]);
       const read = await practice.provider.read(type, inputs, outputs);
       expect(await paths(read.inputs, inputs)).to.include(`troubles["${broken}"].fluentd`);
@@ -199,13 +202,38 @@ describe("the BoshDeployment resource", function () {
       expect(instanceOf(director, "master", pksBrokenMaster.id).vm?.cid).not.to.equal(cid);
     });
 
+    it("hands a deferred repair to the ControlPlane, which finishes it after etcd's under the node's name", async () => {
+      breakFluentd(director);
+      const member = instanceOf(director, "master", masters[0]).vm.processes.find(({ name }) => name === "etcd");
+      member.state = "failing";
+      const state = { inputs: {}, outputs: {}, reasons: [] };
+      const ignored = [];
+      const controlPlane = link.controlPlane({
+        read: async () => state,
+        converge: async (_inputs, { ignoreChanges }) => {
+          ignored.push(ignoreChanges);
+          member.state = "running";
+          return state;
+        },
+      });
+      const inputs = { etcd, nodes: { "master-2": { access: { deployment: pksDeploymentName, instance: broken } } } };
+      await controlPlane.read(inputs, { recorded: {} });
+      const { handover } = await create(await declare());
+      expect(director.world.operations).to.deep.equal([]);
+      const { outputs, reasons } = await controlPlane.converge(inputs, { recorded: {} });
+      expect([outputs.finishedHandovers, reasons]).to.deep.equal([[handover], []]);
+      expect(ignored).to.deep.equal([['nodes["master-2"].services["fluentd"]'], undefined]);
+      expect(director.world.operations.map(({ kind }) => kind)).to.deep.equal(["delete", "create"]);
+      expect(practice.text()).to.contain(`delete the VM ${cid} of master-2`);
+    });
+
     it("refuses a destructive step on a master while the director ignores a peer whose etcd is broken", async () => {
       breakFluentd(director);
       const inputs = await declare();
       const [first] = masters;
       const quiet = instanceOf(director, "master", first ?? "");
       const etcdOf = quiet.vm?.processes.find(({ name }) => name === "etcd");
-      Object.assign(etcdOf ?? {}, { state: "failing", isStuck: true, hasJobDirectory: false });
+      Object.assign(etcdOf ?? {}, { state: "failing", isStuck: true });
       Object.assign(quiet, { isIgnored: true });
       const failed = await practice.failure(practice.provider.create(type, inputs, false));
       expect(failed?.reasons.join("\n")).to.match(/\d of 3 voters/);
@@ -295,9 +323,9 @@ describe("the BoshDeployment resource", function () {
       const inputs = await declareCf({ massRecovery: "az2 10:25" });
       const outputs = await create(inputs);
       const text = practice.text();
-      expect(text).to.match(/\b16 problems.*\b16\b.*\b26 minutes/);
+      expect(text).to.match(/\b1 problem\b[\s\S]*\b15 problems.*\b25 minutes/);
       expectWording(linesWith(/minutes/));
-      expect(text.match(/^task \d+: Applying problem resolutions \(\d+ of 16\)/gm)).to.have.length(16);
+      expect(text.match(/^task \d+: Applying problem resolutions \(\d+ of 1[56]\)/gm)).to.have.length(16);
       const listing = practice.served.requests.findIndex(({ url }) => url.includes("format=full"));
       const answers = practice.served.requests.findIndex(
         ({ method, url }) => method === "PUT" && url.endsWith("/problems"),
@@ -313,8 +341,7 @@ describe("the BoshDeployment resource", function () {
 
     it("previews an outage without contacting any agent and without a scan", async () => {
       await practice.provider.create(type, await declareCf({ massRecovery: "az2 10:25" }), true);
-      expect(practice.text()).to.match(/\b2 minutes.*\b97 s/);
-      expect(linesWith(/# .*(reboot_vm|ignore)/)).to.have.length(2);
+      expect(practice.text()).to.match(/each of 43 instances: reboot[\s\S]*\b97 s/);
       expectWording(practice.text());
       expect(practice.text()).to.contain(`bosh -d ${cfDeploymentName} cloud-check`);
       expect(writes()).to.deep.equal([]);

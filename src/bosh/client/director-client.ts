@@ -8,7 +8,9 @@ import { type Section, seen, unknown, valueIn } from "../../nodes/observation";
 import { type InstanceRef, instanceName, parseInstanceName } from "../deployment";
 import type { DirectorAccess, InstanceChange, TaskProgress } from "../director-access";
 import {
+  parseCertificates,
   parseConfigs,
+  parseDeploymentNames,
   parseInstances,
   parseLocks,
   parseManifest,
@@ -70,6 +72,14 @@ export function directorClient(
     readConfidential(session, deploymentPath(deployment), (text) => parse(parseManifest(text)));
   return {
     observeDirector: () => session.readInfo(true),
+    observeCertificates: () =>
+      readConfidential(session, "/director/certificate_expiry", (text) => seen(parseCertificates(text))),
+    observeDeployments: () =>
+      readConfidential(
+        session,
+        "/deployments?exclude_configs=true&exclude_releases=true&exclude_stemcells=true",
+        (text) => seen(parseDeploymentNames(text)),
+      ),
     observePlacements: async (deployment) => {
       const path = `${deploymentPath(deployment)}/instances`;
       return parsePlacements(await session.readText(path, `list the instances of ${deployment}`));
@@ -168,7 +178,7 @@ export function directorClient(
   };
 }
 
-/** Reads a document that can contain credentials, and that no repair needs. An error is not passed on, because it can quote the response. */
+/** Reads a document that no repair depends on. An error is not passed on, because it can quote the credentials in the response. */
 async function readConfidential<T>(
   session: DirectorSession,
   path: string,

@@ -3,19 +3,23 @@
 
 import { countText } from "../../core/count";
 import { type Section, valueIn } from "../../nodes/observation";
-import { type BoshAttempt, holdsPause } from "../attempt";
+import { type BoshAttempt, changedNothing, holdsPause } from "../attempt";
 import type { BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
 import { instanceNeedsRepair } from "../condition";
-import { type BoshInstance, instanceName } from "../deployment";
-import type { BoshClients, DirectorAccess, GroupQuorum, IsHolderAlive, MonitObservation } from "../director-access";
+import { type BoshInstance, instanceName, isSameInstance } from "../deployment";
+import type { BoshClients, DirectorAccess, IsHolderAlive, MonitObservation } from "../director-access";
 import { resolvesInParallel } from "../director-version";
 import type { FoundationLayout, FoundationObservation } from "../foundation";
-import { diagnoseInstances } from "../plan/diagnosis";
+import { diagnoseInstances, mustRun } from "../plan/diagnosis";
 import { discoverFoundation } from "../plan/discover-foundation";
+import { quorumGroupOf, withFoundGroups } from "../plan/quorum-groups";
 import { isGroupResurrected } from "../plan/resurrection";
+import { type BoshProblem, isVmProblem, problemInstance } from "../problem";
 import { type ResurrectionState, readConfig } from "../resurrection";
+import { changedInstances } from "../step";
 import type { DirectorTask } from "../task";
 import { findUnfinishedActions } from "../unfinished-action";
+import { observeEvidence } from "./evidence";
 
 // Read-only tasks take no lock, so there is no need to wait for them.
 // Source: cloudfoundry/bosh director jobs/{vm_state,fetch_logs,ssh}.rb.
@@ -35,7 +39,13 @@ export async function observeBosh(
   const tasks = await workingTasks(director, deployment, vmCids);
   const recorded = await director.observeProblems(deployment);
   const resurrection = await observeResurrection(director, reach.isHolderAlive);
-  const { instances, notListed } = await listInstances(declaration, director, tasks, run.attempts);
+  const scanned = declaration.isMassRecovery
+    ? await openProblems(declaration, director, placements, run.attempts)
+    : undefined;
+  const { instances, notListed } =
+    scanned === undefined
+      ? await listInstances(deployment, director, tasks)
+      : { instances: undefined, notListed: "an outage is declared" };
   const monit = new Map<string, MonitObservation>();
   // While another task is working on the deployment, the only step planned is a wait, so no ssh sessions are opened.
   const isBusy = tasks.length > 0;
@@ -43,24 +53,21 @@ export async function observeBosh(
     if (isBusy || (jobState !== "failing" && jobState !== "unknown")) continue;
     monit.set(instanceName(instance), await reach.instances.observeMonit(deployment, instance));
   }
-  const quorums = new Map<string, GroupQuorum>();
   const stopped = (instances ?? [])
     .filter(({ desiredState, isIgnored }) => desiredState !== "started" && !isIgnored)
     .map(({ instance }) => instanceName(instance));
   const unfinished = await findUnfinishedActions(director, deployment, stopped);
-  const observed = { placements, instances, problems: valueIn(recorded), monit, unfinished };
+  const observed = { placements, instances, problems: scanned ?? valueIn(recorded), monit, unfinished };
   const diagnoses = diagnoseInstances(observed);
-  const unhealthyGroups = new Set(
-    diagnoses.filter(({ condition }) => condition.kind !== "running").map(({ instance }) => instance.group),
+  const hasListingFailed = instances === undefined && scanned === undefined;
+  const needsRepair = diagnoses.some(
+    ({ instance, condition }) =>
+      instanceNeedsRepair(condition) || (condition.kind === "stopped-on-purpose" && mustRun(declaration, instance)),
   );
-  for (const { group, hasEtcd } of declaration.quorumGroups) {
-    // Skip groups whose instances are all running: they need no repair, and the check costs one ssh session per member.
-    if (isBusy || !hasEtcd || reach.quorum === undefined || !unhealthyGroups.has(group)) continue;
-    quorums.set(group, await reach.quorum.observeQuorum(deployment, group));
-  }
-  const outage = [...quorums.values()].some(mayHaveSeveralDown) && {
-    lastRepairId: (await director.observeAllTasks(deployment)).find(isRepairTask)?.id,
-  };
+  const evidence =
+    (needsRepair || hasListingFailed) && !isBusy
+      ? await observeEvidence(declaration, reach, observed, diagnoses)
+      : { quorums: new Map() };
   const areSeveral =
     declaration.isMassRecovery || diagnoses.filter(({ condition }) => instanceNeedsRepair(condition)).length > 1;
   const maxInFlight =
@@ -73,12 +80,11 @@ export async function observeBosh(
   const isPauseOurs = holdsPause(run.attempts);
   return {
     ...observed,
-    ...outage,
+    ...evidence,
     version,
     unread,
     maxInFlight,
     notListed,
-    quorums,
     tasks,
     resurrection,
     isPauseOurs,
@@ -86,12 +92,33 @@ export async function observeBosh(
   };
 }
 
-function mayHaveSeveralDown(quorum: GroupQuorum): boolean {
-  return quorum.kind === "known" && quorum.voters.length >= 5 && quorum.voters.some(({ isHealthy }) => !isHealthy);
-}
-
-function isRepairTask({ description }: DirectorTask): boolean {
-  return /^(apply resolutions|create deployment|(recreate|restart|start) instance)$/.test(description);
+/**
+ * Returns the problems of a mass recovery's scan that are still to be resolved: none before the scan. Returns undefined once the listing
+ * must take over: after the trial and the batch, after any failure, and if only members of quorum groups are left.
+ */
+async function openProblems(
+  declaration: BoshDeploymentDeclaration,
+  director: DirectorAccess,
+  placements: BoshObservation["placements"],
+  attempts: readonly BoshAttempt[],
+): Promise<readonly BoshProblem[] | undefined> {
+  const found = attempts.find(({ problems }) => problems !== undefined)?.problems;
+  if (found === undefined) return [];
+  const repairs = attempts.filter(({ step }) => changedInstances(step).length > 0);
+  if (repairs.length > 1 || repairs.some((attempt) => !attempt.isDone || changedNothing(attempt))) return undefined;
+  const repaired = repairs.flatMap(({ step }) => changedInstances(step));
+  const open = found.filter(isVmProblem).flatMap((problem) => {
+    const instance = problemInstance(problem, placements);
+    return instance === undefined || repaired.some((own) => isSameInstance(own, instance))
+      ? []
+      : [{ problem, instance }];
+  });
+  const manifest = await director.observeManifest(declaration.deployment);
+  const withGroups = withFoundGroups(declaration, { placements, instances: undefined, manifest });
+  // A scan skips the ignored instances, so only a listing shows whether any agent responds.
+  const isMinority = 2 * open.length <= placements.length;
+  const hasOthers = open.some(({ instance }) => quorumGroupOf(withGroups, instance) === undefined);
+  return isMinority && hasOthers ? open.map(({ problem }) => problem) : undefined;
 }
 
 function describeUnread(what: string, section: Section<unknown>): readonly string[] {
@@ -111,21 +138,18 @@ const queuedTasksMax = 3;
 
 /** Returns the full listing, which queries every agent. Skips it if it would overload the director or take too long. */
 async function listInstances(
-  declaration: BoshDeploymentDeclaration,
+  deployment: string,
   director: DirectorAccess,
   tasks: readonly DirectorTask[],
-  attempts: readonly BoshAttempt[],
 ): Promise<Pick<BoshObservation, "instances" | "notListed">> {
   const notListed = (why: string) => ({ instances: undefined, notListed: why });
-  const hasRunCloudCheck = attempts.some(({ step }) => step.kind === "resolveProblems");
-  if (declaration.isMassRecovery && !hasRunCloudCheck) return notListed("an outage is declared");
   // If the resurrector is active, some agents are unresponsive, and each would delay the listing by 15 seconds.
   const resurrecting = tasks.find(({ description }) => description === "scan and fix");
   if (resurrecting !== undefined)
     return notListed(`the resurrector is working on the deployment (task ${resurrecting.id})`);
   const queued = await director.observeTasks(["queued"]);
   if (queued.length >= queuedTasksMax) return notListed(`${queued.length} tasks are queued on the director`);
-  const listing = await director.observeInstances(declaration.deployment);
+  const listing = await director.observeInstances(deployment);
   if (listing.kind === "listed") return { instances: listing.instances, notListed: undefined };
   const { task, message } = listing.outcome;
   return notListed(`the task that lists instances finished in state '${task.state}': ${message}`);

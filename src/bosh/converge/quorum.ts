@@ -26,11 +26,14 @@ export interface QuorumMembers {
 export interface QuorumOptions {
   /** The etcd declaration of each group. Members are named by instance UUID. */
   readonly etcds: Readonly<Record<string, EtcdDeclaration>>;
+  /** Derives the declaration of another group from its instances, which have these UUIDs. @throws RecoveryError if that fails. */
+  readonly discover?: (deployment: string, group: string, ids: readonly string[]) => Promise<EtcdDeclaration>;
   readonly open: (deployment: string, group: string, etcd: EtcdDeclaration) => Promise<QuorumMembers>;
 }
 
 /** Returns access to the etcd of a deployment's instance groups. Use the result for one run only: it remembers the snapshots taken. */
-export function openQuorum({ etcds, open }: QuorumOptions): QuorumAccess {
+export function openQuorum({ etcds: declared, discover, open }: QuorumOptions): QuorumAccess {
+  const etcds = { ...declared };
   const groupsWithSnapshot = new Set<string>();
   const withMembers = async <T>(
     deployment: string,
@@ -49,8 +52,9 @@ export function openQuorum({ etcds, open }: QuorumOptions): QuorumAccess {
     }
   };
   return {
-    observeQuorum: async (deployment, group) => {
+    observeQuorum: async (deployment, group, ids) => {
       try {
+        if (discover !== undefined && ids !== undefined) etcds[group] ??= await discover(deployment, group, ids);
         return await withMembers(deployment, group, async (planning) =>
           quorumOfGroup(group, planning, groupsWithSnapshot.has(group)),
         );
@@ -74,10 +78,12 @@ async function takeSnapshot(
   except: InstanceRef | undefined,
 ): Promise<SnapshotOutcome> {
   const { quorum, clusterState } = planning.assessment;
-  if (quorum === undefined || healthyVoters(planning, except?.id).length === 0) {
+  const peers = healthyVoters(planning, except?.id);
+  const voters = peers.length > 0 ? peers : healthyVoters(planning);
+  if (quorum === undefined || voters.length === 0) {
     return { kind: "not-kept", message: `no healthy member is available to take it from: ${clusterState.summary}` };
   }
-  const source = snapshotSource(planning, healthyVoters(planning, except?.id));
+  const source = snapshotSource(planning, voters);
   if (source.kind === "blocked") return { kind: "not-kept", message: source.blocker.message };
   const reason = "a verified snapshot must be stored on the operator's machine before any destructive step";
   return members.storeSnapshot(saveSnapshot(planning, source.node, snapshotFileName(quorum), reason));

@@ -6,7 +6,7 @@ import { isRecoveryError } from "../../core/errors";
 import { type Finding, fault } from "../../core/finding";
 import { repair } from "../../core/repair-loop";
 import { attemptOf, type BoshAttempt, changedNothing, holdsPause } from "../attempt";
-import type { BoshDeploymentDeclaration, BoshObservation, BoshPlan, EscalationPath } from "../bosh-plan";
+import type { BoshDeploymentDeclaration, BoshObservation, BoshPlan } from "../bosh-plan";
 import type { BoshStepOutcome, LockWait } from "../carry-out";
 import { forecastEscalations } from "../plan/escalation";
 import { pauseConfigName } from "../resurrection";
@@ -24,6 +24,8 @@ export type BoshConvergeEvent =
 export interface BoshConvergeOptions extends BoshApplyOptions {
   readonly declaration: BoshDeploymentDeclaration;
   readonly planner: BoshPlanner;
+  /** The run that this one continues, after etcd has been repaired. */
+  readonly earlier?: Pick<BoshObservation, "attempts" | "agreed" | "lasting">;
   /** Called before every step. If it returns true, no further step is started. */
   readonly isCancelled?: () => boolean;
   readonly onEvent?: (event: BoshConvergeEvent) => void;
@@ -37,13 +39,13 @@ const roundsMax = 500;
  * the declaration. `failures` has one message for each reason why the run gave up.
  */
 export async function convergeBosh(options: BoshConvergeOptions) {
-  const { declaration } = options;
-  const attempts: BoshAttempt[] = [];
+  const { declaration, earlier } = options;
+  const attempts = [...(earlier?.attempts ?? [])];
   const failureFindings: Finding[] = [];
   let lockWaits: readonly LockWait[] = [];
   // The repairs that the operator approved in the preview. The preview ran in another process, so they are recomputed in round one.
-  let agreed: readonly EscalationPath[] | undefined;
-  let lasting: BoshPlan["lasting"];
+  let agreed = earlier?.agreed;
+  let lasting = earlier?.lasting;
   let isCancelled = false;
   let rounds = 0;
   try {
@@ -81,7 +83,9 @@ export async function convergeBosh(options: BoshConvergeOptions) {
       },
     });
     const failures = failureFindings.map(({ cause }) => cause);
-    return { observation, plan, attempts, failures, failureFindings, isCancelled };
+    // Other faults may remain. They are repaired from a listing, so the next run must not begin with a scan again.
+    const isOutageOver = observation.instances !== undefined && !plan.drifts.some(({ isSilent }) => isSilent);
+    return { observation, plan, attempts, agreed, lasting, isOutageOver, failures, failureFindings, isCancelled };
   } finally {
     if (holdsPause(attempts)) await removePause(options);
   }

@@ -9,7 +9,6 @@ import { rejectForecast } from "../../control-plane/step";
 import type { Clock } from "../../core/clock";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { failed } from "../../etcd/probe/tool-output";
-import type { AccessDeclaration } from "../../nodes/declaration";
 import type { UnreachableNode } from "../../nodes/observation";
 import { isScopeRefusal } from "../client/director-failures";
 import { parseInstanceName } from "../deployment";
@@ -17,9 +16,8 @@ import { connectDirector } from "./connect-director";
 import { readDirectorSettings, type SettingsSources } from "./director-settings";
 import { shellAccess } from "./instance-access";
 import { gatewayFromVariables, openInstanceShell, removeLeftoverShellUsers, type ShellOptions } from "./instance-shell";
+import { type BoshAccess, withSetAside } from "./set-aside-nodes";
 import type { ShellRecords } from "./shell-records";
-
-type BoshAccess = Extract<AccessDeclaration, { kind: "bosh" }>;
 
 /** Local dependencies for connecting to nodes through a director. */
 export interface BoshNodesOptions {
@@ -44,7 +42,8 @@ export function openBoshNodes(controlPlane: ControlPlaneDeclaration, options: Bo
     opening.catch(() => directors.delete(key));
     return opening;
   };
-  return openNodesByShells(controlPlane, directorOf);
+  const nodes = openNodesByShells(controlPlane, directorOf);
+  return withSetAside(nodes, controlPlane, async (access) => (await directorOf(access)).director, options.clock);
 }
 
 /** Like {@link openBoshNodes}, but uses directors that are already connected. */

@@ -18,13 +18,20 @@ import type { ShellOptions } from "./instance-shell";
  */
 export function etcdMembersViaShells(shells: ShellOptions, snapshotDirectory: string) {
   return async (deployment: string, group: string, etcd: EtcdDeclaration) => {
-    const nodes = Object.keys(etcd.members).map((node) => {
-      return [node, { access: { kind: "bosh", deployment, instance: `${group}/${node}` } }];
+    const controlPlane = controlPlaneSchema.parse({
+      nodes: nodesOf(deployment, group, Object.keys(etcd.members)),
+      etcd,
     });
-    const controlPlane = controlPlaneSchema.parse({ nodes: Object.fromEntries(nodes), etcd });
     const access = openNodesByShells(controlPlane, async () => shells);
     return membersOf(access, snapshotDirectory);
   };
+}
+
+/** Returns the `nodes` of a declaration for the instances with these UUIDs. */
+export function nodesOf(deployment: string, group: string, ids: readonly string[]): object {
+  return Object.fromEntries(
+    ids.map((id) => [id, { access: { kind: "bosh", deployment, instance: `${group}/${id}` } }]),
+  );
 }
 
 export function membersOf(nodes: NodeAccess, snapshotDirectory: string) {

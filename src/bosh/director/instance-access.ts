@@ -15,6 +15,7 @@ import { type InstanceRef, instanceName } from "../deployment";
 import type { InstanceAccess, MonitObservation } from "../director-access";
 import { type ShellOptions, type ShellTarget, withInstanceShell } from "./instance-shell";
 import { parseMonitReport } from "./monit-report";
+import { probeThrough } from "./vm-probe";
 
 /** Where BOSH keeps everything on an instance. */
 const vcapRoot = "/var/vcap";
@@ -41,6 +42,11 @@ export function openInstances(options: ShellOptions, connect = connectBySsh): In
         return { kind: "unreachable", message: error.message };
       }
     },
+    probeVms: (deployment, from, addresses) =>
+      withRun(deployment, from, (run) => probeThrough(run, addresses)).catch((error: unknown) => {
+        if (!isRecoveryError(error) || error.code === "invariant") throw error;
+        return new Map<string, boolean>();
+      }),
     restartProcess: (deployment, instance, process) =>
       withRun(deployment, instance, (run) => restartThrough(run, instanceName(instance), process)),
   };

@@ -1,5 +1,6 @@
-// Parses the output of templates/bosh/monit.hbs: monit's status for each process, and whether its start program exists.
+// Parses the output of templates/bosh/monit.hbs: monit's status for each process, whether its start program exists, and its job's expired certificates.
 
+import { knownFields } from "../../core/known-fields";
 import { decodeText, recordsOf } from "../../core/probe-output";
 import { parseMonitSummary } from "../../nodes/managers/monit";
 import type { MonitObservation, MonitProcess } from "../director-access";
@@ -31,25 +32,29 @@ function readReport(stdout: string): MonitObservation {
   );
   const missingPrograms = pathsOf(records, "program-missing");
   const missingDirectories = pathsOf(records, "directory-missing");
+  const expired = [...pathsOf(records, "expired")].sort();
   const processes = [...summary]
     .filter(([name]) => !name.startsWith("system_"))
     .map(([name, status]): MonitProcess => {
-      const program = programs.get(name);
+      const { program, job = name } = programs.get(name) ?? {};
+      const expiredCertificate = expired.find((path) => path.startsWith(`/var/vcap/jobs/${job}/`));
       const isMissing = program !== undefined && missingPrograms.has(program);
       const hasJobDirectory = program === undefined || !missingDirectories.has(program);
-      return { name, status, hasJobDirectory, missingExecutable: isMissing ? program : undefined };
+      const missingExecutable = isMissing ? program : undefined;
+      return { name, status, hasJobDirectory, missingExecutable, ...knownFields({ expiredCertificate }) };
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return { kind: "observed", processes };
 }
 
-/** Returns the start program of each process in a monitrc. A process name may differ from its job name. */
-function parseMonitrc(text: string): ReadonlyMap<string, string> {
-  const found = new Map<string, string>();
+/** Returns the start program and the job of each process in a monitrc. A process name may differ from its job name. */
+function parseMonitrc(text: string) {
+  const found = new Map<string, { readonly program: string; readonly job: string | undefined }>();
   for (const block of text.split(/^[^\S\n]*(?=check\s)/m)) {
     const name = /^check\s+process\s+"?([^\s"]+)"?/.exec(block)?.[1];
     const program = /start\s+(?:program\s*)?=?\s*["']?(\/var\/vcap\/jobs\/[^"'\s]+)/.exec(block)?.[1];
-    if (name !== undefined && program !== undefined) found.set(name, program);
+    const job = /\/bin\/bpm\s+start\s+([\w.-]+)/.exec(block)?.[1] ?? program?.split("/")[4];
+    if (name !== undefined && program !== undefined) found.set(name, { program, job });
   }
   return found;
 }

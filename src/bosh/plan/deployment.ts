@@ -6,69 +6,99 @@ import { advice, quorate } from "../../core/advice";
 import { type Consents, withAccepted } from "../../core/consent";
 import { isoTimeText } from "../../core/duration";
 import { type Finding, note } from "../../core/finding";
-import { knownFields } from "../../core/known-fields";
-import type { BoshBlocker, BoshDeploymentDeclaration, BoshObservation, BoshPlan, DeploymentCase } from "../bosh-plan";
+import { uniqueBy } from "../../core/unique-by";
+import { causeReasons } from "../blocker-reasons";
+import type {
+  BoshBlocker,
+  BoshBlockerReason,
+  BoshDeploymentDeclaration,
+  BoshObservation,
+  BoshPlan,
+  DeploymentCase,
+  DiagnosedCase,
+} from "../bosh-plan";
 import { type DiagnosedInstance, instanceNeedsRepair } from "../condition";
-import { compareInstances, type InstanceRef, instanceName, isSameInstance } from "../deployment";
+import { instanceName } from "../deployment";
 import type { PauseHolder } from "../director-access";
-import { rebootFirst } from "../resolution";
 import { leftoverPauses, pauseConfigName, pauseHolder } from "../resurrection";
 import { type BoshStep, changedInstances } from "../step";
-import type { ResolveProblemsStep } from "../steps/cloud-check";
 import { isDisruptiveHarm } from "../steps/step-kind";
+import { causeBlocker, findCauses } from "./causes";
 import { diagnoseInstances, mustRun, strayProblems } from "./diagnosis";
 import { disruptiveSteps, type InstanceRemedy } from "./disruptive-steps";
 import { notApprovedBlocker } from "./escalation";
 import { consentsOf, gateBoshSteps } from "./gate";
-import { quorumGroupOf } from "./quorum";
+import { lostQuorums } from "./quorum";
+import { quorumGroupOf, withFoundGroups } from "./quorum-groups";
 import { chooseRemedy } from "./remedy";
-import { remedyOf } from "./remedy-parts";
+import { inTrialOrder } from "./trial";
 
 /** Plans the repair. Tests replace `choose` to show that the gate stops a faulty remedy. */
 export function planBoshDeployment(
-  declaration: BoshDeploymentDeclaration,
+  declared: BoshDeploymentDeclaration,
   observation: BoshObservation,
   choose: typeof chooseRemedy = chooseRemedy,
 ): BoshPlan {
-  const given = { declaration, observation };
-  const diagnoses = diagnoseInstances(observation);
+  const given = diagnoseCase(declared, observation);
+  const { declaration, diagnoses, causes } = given;
   const drifts = diagnoses.filter((diagnosed) => isDrift(declaration, diagnosed));
   const unread = (observation.unread ?? []).map((text) => note("director-partly-read", declaration.deployment, text));
   const holder = observation.isPauseOurs ? undefined : pauseHolder(observation.resurrection, declaration.deployment);
   if (holder !== undefined)
-    return { diagnoses, drifts, steps: [], blockers: [repairUnderWay(declaration, holder)], putOff: [], notes: unread };
+    return {
+      diagnoses,
+      causes,
+      drifts,
+      steps: [],
+      blockers: [repairUnderWay(declaration, holder)],
+      putOff: [],
+      notes: unread,
+    };
   // Another task may be causing the observed problems, or fixing them. Choose remedies only after it has finished.
   const isBusy = observation.tasks.length > 0 && observation.instances !== undefined;
-  const proposed = isBusy ? { treatments: [], blockers: [], notes: [] } : propose(given, diagnoses, choose);
+  const proposed = isBusy ? { treatments: [], blockers: [], notes: [] } : propose(given, choose);
   const consents = consentsOf(given);
-  const gated = scheduleThroughGate(given, diagnoses, consents, (isFree) =>
-    isBusy
-      ? { steps: leftoverSteps(given), later: [], blockers: [], notes: [] }
-      : schedule(
-          given,
-          diagnoses.filter(isFree),
-          proposed.treatments.filter(({ diagnosed }) => isFree(diagnosed)),
-        ),
+  const gated = scheduleThroughGate(given, consents, (isFree) =>
+    schedule(
+      given,
+      proposed.treatments.filter(({ diagnosed }) => isFree(diagnosed)),
+    ),
   );
-  const deferred = gated.blockers.filter((blocker) => waitsForEtcd(declaration, diagnoses, blocker));
-  const blockers = [...proposed.blockers, ...gated.blockers.filter((blocker) => !deferred.includes(blocker))];
+  const all = uniqueBy([...proposed.blockers, ...gated.blockers], ({ message }) => message);
+  // The director's trouble explains why the votes are unknown.
+  const isOfDirector = all.some(({ reason, where }) => where === declaration.deployment && reason in causeReasons);
+  const refusals = all.filter(({ reason }) => !isOfDirector || !quorumReasons.includes(reason));
+  const waiting = refusals.filter((blocker) => waitsForPeer(gated.steps, blocker));
+  const putOff = refusals.filter((blocker) => !waiting.includes(blocker) && waitsForEtcd(given, blocker));
+  const blockers = refusals.filter((blocker) => !waiting.includes(blocker) && !putOff.includes(blocker));
   // If the agents were not queried, their state is unknown. Add a blocker, so that an empty plan is not reported as healthy.
-  if (gated.steps.length === 0 && observation.instances === undefined) blockers.push(notObserved(given));
-  const notes = [...unread, ...proposed.notes, ...gated.notes];
-  const plan = { diagnoses, drifts, steps: gated.steps, blockers, putOff: deferred.map(afterEtcdRepair), notes };
+  if (gated.steps.length + blockers.length === 0 && observation.instances === undefined)
+    blockers.push(notObserved(given));
+  const notes = [
+    ...unread,
+    ...proposed.notes,
+    ...gated.notes,
+    ...waiting.map(({ where }) => postponed(declaration, where)),
+  ];
+  const plan = { diagnoses, causes, drifts, steps: gated.steps, blockers, putOff, notes };
   return withAccepted<BoshPlan>({ ...plan, lasting: consents.lasting }, consents);
 }
 
+function diagnoseCase(declared: BoshDeploymentDeclaration, observation: BoshObservation): DiagnosedCase {
+  const diagnoses = diagnoseInstances(observation);
+  const causes = findCauses(declared.deployment, diagnoses, observation);
+  const given = { declaration: withFoundGroups(declared, observation), observation, diagnoses, causes };
+  return { ...given, causes: [...causes, ...lostQuorums(given)] };
+}
+
 /** Chooses a remedy for each instance, or reports why it has none. */
-function propose(given: DeploymentCase, diagnoses: readonly DiagnosedInstance[], choose: typeof chooseRemedy) {
+function propose(given: DiagnosedCase, choose: typeof chooseRemedy) {
   const strays = strayProblems(given.declaration, given.observation);
   const blockers = [...strays.blockers];
   const notes = [...strays.notes];
   const treatments: InstanceRemedy[] = [];
-  for (const diagnosed of diagnoses) {
-    // Computed lazily: there can be thousands of instances, and most need no remedy.
-    const others = () => diagnoses.filter((other) => other !== diagnosed);
-    const remedy = choose(given, diagnosed, others);
+  for (const diagnosed of given.diagnoses) {
+    const remedy = choose(given, diagnosed);
     if (remedy.kind === "note") notes.push(remedy.finding);
     if (remedy.kind === "blocked") blockers.push(remedy.blocker);
     if (remedy.kind === "steps") treatments.push({ diagnosed, remedy });
@@ -82,23 +112,20 @@ interface Schedule extends Pick<BoshPlan, "steps" | "blockers" | "notes"> {
 }
 
 /** Orders the approved remedies, and adds their safeguards. */
-function schedule(
-  given: DeploymentCase,
-  diagnoses: readonly DiagnosedInstance[],
-  treatments: readonly InstanceRemedy[],
-): Schedule {
+function schedule(given: DiagnosedCase, treatments: readonly InstanceRemedy[]): Schedule {
   const { declaration, observation } = given;
   const refusals = treatments.map(({ diagnosed, remedy }) => notApprovedBlocker(observation, diagnosed, remedy));
   const approved = treatments.filter((_, index) => refusals[index] === undefined);
   const notes: Finding[] = [];
-  const chosen = oneOfEachGroup(declaration, inOrder(observation, approved), notes);
+  const chosen = oneOfEachGroup(declaration, inTrialOrder(given, approved), notes);
   const steps = [
     ...leftoverSteps(given),
+    ...scanSteps(given),
     ...chosen.filter(({ remedy }) => !isDisruptiveHarm(remedy.harm)).flatMap(({ remedy }) => remedy.steps),
-    ...disruptiveSteps(given, [
-      ...chosen.filter(({ remedy }) => isDisruptiveHarm(remedy.harm)),
-      ...sweep(given, diagnoses),
-    ]),
+    ...disruptiveSteps(
+      given,
+      chosen.filter(({ remedy }) => isDisruptiveHarm(remedy.harm)),
+    ),
   ];
   const later = treatments.filter((treatment) => !chosen.includes(treatment)).flatMap(({ remedy }) => remedy.steps);
   return { steps, later, blockers: refusals.filter((refusal) => refusal !== undefined), notes };
@@ -109,15 +136,14 @@ function schedule(
  * no snapshot, pause or wait is left of its remedy.
  */
 function scheduleThroughGate(
-  given: DeploymentCase,
-  diagnoses: readonly DiagnosedInstance[],
+  given: DiagnosedCase,
   consents: Consents,
   make: (isFree: (diagnosed: DiagnosedInstance) => boolean) => Schedule,
 ): Omit<Schedule, "later"> {
   const held = new Map<string, readonly BoshBlocker[]>();
   for (;;) {
     const { steps, later, blockers, notes } = make(({ instance }) => !held.has(instanceName(instance)));
-    const verdict = gateBoshSteps(given, diagnoses, [...steps, ...later], consents);
+    const verdict = gateBoshSteps(given, [...steps, ...later], consents);
     const added = [...verdict].filter(([where]) => !held.has(where));
     for (const [where, refusals] of added) held.set(where, refusals);
     if (added.length > 0) continue;
@@ -132,21 +158,18 @@ function isDrift(declaration: BoshDeploymentDeclaration, { instance, condition }
   return instanceNeedsRepair(condition) || condition.kind === "starting" || isStoppedWrongly;
 }
 
-function afterEtcdRepair(blocker: BoshBlocker): BoshBlocker {
-  const nextStep = advice`let the ControlPlane resource repair etcd on the other members, then run ${quorate("up")} again; if that repair is blocked: ${blocker.nextStep}`;
-  return { ...blocker, nextStep };
+const quorumReasons: readonly BoshBlockerReason[] = ["several-nodes-down", "quorum-would-be-lost"];
+
+/** Checks whether the plan repairs a peer of the refused member. The next plan counts the votes again. */
+function waitsForPeer(steps: readonly BoshStep[], { reason, where }: BoshBlocker): boolean {
+  const isOfQuorum = quorumReasons.includes(reason) || reason === "database-without-quorum";
+  const repaired = steps.filter((step) => step.kind !== "restartProcess").flatMap(changedInstances);
+  return isOfQuorum && repaired.some(({ group }) => group === where.split("/")[0]);
 }
 
-/**
- * Checks whether the quorum blocks a repair although the agents of all other members of the etcd group respond. Only the state of etcd
- * on those members is then in the way.
- */
-function waitsForEtcd(
-  declaration: BoshDeploymentDeclaration,
-  diagnoses: readonly DiagnosedInstance[],
-  { reason, where }: BoshBlocker,
-): boolean {
-  if (reason !== "several-nodes-down" && reason !== "quorum-would-be-lost") return false;
+/** Checks whether only the state of etcd is in the way, on members whose agents respond. */
+function waitsForEtcd({ declaration, diagnoses }: DiagnosedCase, { reason, where }: BoshBlocker): boolean {
+  if (!quorumReasons.includes(reason)) return reason === "etcd-not-running";
   const blocked = diagnoses.find(({ instance }) => instanceName(instance) === where);
   const group = blocked && quorumGroupOf(declaration, blocked.instance);
   const members = diagnoses.filter((other) => other !== blocked && other.instance.group === group?.group);
@@ -165,7 +188,9 @@ function repairUnderWay({ deployment }: BoshDeploymentDeclaration, { host, pid, 
   };
 }
 
-function notObserved({ declaration: { deployment }, observation: { notListed } }: DeploymentCase): BoshBlocker {
+function notObserved({ declaration: { deployment }, observation: { notListed }, causes }: DiagnosedCase): BoshBlocker {
+  const cause = causes.find(({ where }) => where === deployment);
+  if (cause !== undefined) return causeBlocker(cause);
   return {
     reason: "not-observed",
     where: deployment,
@@ -174,18 +199,9 @@ function notObserved({ declaration: { deployment }, observation: { notListed } }
   };
 }
 
-/** Sorts by harm (lowest first), then leaders last, then by name. */
-function inOrder(observation: BoshObservation, treatments: readonly InstanceRemedy[]): readonly InstanceRemedy[] {
-  const isLeader = (instance: InstanceRef): boolean => {
-    const quorum = observation.quorums.get(instance.group);
-    return quorum?.kind === "known" && quorum.leader !== undefined && isSameInstance(quorum.leader, instance);
-  };
-  return [...treatments].sort(
-    (a, b) =>
-      a.remedy.harm - b.remedy.harm ||
-      Number(isLeader(a.diagnosed.instance)) - Number(isLeader(b.diagnosed.instance)) ||
-      compareInstances(a.diagnosed.instance, b.diagnosed.instance),
-  );
+function postponed({ deployment }: BoshDeploymentDeclaration, name: string): Finding {
+  const why = `instances of '${name.split("/")[0]}' are repaired one at a time`;
+  return note("instance-postponed", deployment, `${name} will be repaired later: ${why}`);
 }
 
 /** Keeps only the first disruptive remedy in each quorum group. The rest are planned after the next observation. */
@@ -199,13 +215,7 @@ function oneOfEachGroup(
     const group = quorumGroupOf(declaration, diagnosed.instance)?.group;
     if (group === undefined || !isDisruptiveHarm(remedy.harm)) return true;
     if (taken.has(group)) {
-      notes.push(
-        note(
-          "instance-postponed",
-          declaration.deployment,
-          `${instanceName(diagnosed.instance)} will be repaired later: instances of '${group}' are repaired one at a time`,
-        ),
-      );
+      notes.push(postponed(declaration, instanceName(diagnosed.instance)));
       return false;
     }
     taken.add(group);
@@ -230,23 +240,14 @@ function leftoverSteps({ declaration: { deployment }, observation }: DeploymentC
   return [...undo, ...waits];
 }
 
-/** Plans one cloud check for a large outage. Quorate does not query each agent: one scan finds all problems, and one step resolves them. */
-function sweep(given: DeploymentCase, diagnoses: readonly DiagnosedInstance[]): readonly InstanceRemedy[] {
-  const { declaration, observation } = given;
-  if (!declaration.isMassRecovery || observation.instances !== undefined) return [];
-  const swept = new Set(observation.attempts.flatMap(({ step }) => changedInstances(step)).map(instanceName));
-  const unseen = diagnoses.filter(
-    ({ instance, condition }) => condition.kind === "not-observed" && !swept.has(instanceName(instance)),
-  );
-  const [first] = unseen;
-  if (first === undefined) return [];
-  const step: ResolveProblemsStep = {
-    kind: "resolveProblems",
-    deployment: declaration.deployment,
-    targets: unseen.map(({ instance }) => ({ instance, preferences: rebootFirst, isSuspected: true })),
-    oneOfGroups: declaration.quorumGroups.map(({ group }) => group),
-    ...knownFields({ maxInFlight: observation.maxInFlight }),
-    reason: `${unseen.length} VMs may be unresponsive; one scan finds them without listing each instance`,
-  };
-  return [{ diagnosed: first, remedy: remedyOf([step]) }];
+/** A large outage begins with one scan, instead of a listing. */
+function scanSteps({ declaration: { deployment, isMassRecovery }, observation }: DeploymentCase): readonly BoshStep[] {
+  if (!isMassRecovery || observation.attempts.some(({ step }) => step.kind === "scanProblems")) return [];
+  return [
+    {
+      kind: "scanProblems",
+      deployment,
+      reason: "an outage is declared; the cloud checks that follow run post-deploy on every VM",
+    },
+  ];
 }

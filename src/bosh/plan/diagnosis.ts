@@ -2,8 +2,9 @@
 // not failing processes, deliberate stops or errands. The diagnosis therefore combines the scan with the instance listings and monit.
 
 import { type Finding, note } from "../../core/finding";
+import { knownFields } from "../../core/known-fields";
 import type { BoshBlocker, BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
-import type { DiagnosedInstance, FailingProcess, InstanceCondition } from "../condition";
+import { type DiagnosedInstance, etcdProcess, type FailingProcess, type InstanceCondition } from "../condition";
 import {
   type BoshInstance,
   compareInstances,
@@ -12,7 +13,7 @@ import {
   instanceName,
   isSameInstance,
 } from "../deployment";
-import type { MonitObservation, MonitProcess } from "../director-access";
+import type { GroupQuorum, MonitObservation, MonitProcess } from "../director-access";
 import {
   type BoshProblem,
   type InstanceIdentifiers,
@@ -24,7 +25,8 @@ import {
 
 /** Returns every instance in the director's database (`placements`) with its condition, sorted by name. */
 export function diagnoseInstances(
-  observation: Pick<BoshObservation, "placements" | "instances" | "problems" | "monit" | "unfinished">,
+  observation: Pick<BoshObservation, "placements" | "instances" | "problems" | "monit" | "unfinished"> &
+    Partial<Pick<BoshObservation, "quorums">>,
 ): readonly DiagnosedInstance[] {
   const identifiers = instanceIdentifiers(observation);
   const listing = byName(observation.instances);
@@ -37,17 +39,39 @@ export function diagnoseInstances(
     .sort((a, b) => compareInstances(a.instance, b.instance))
     .map((placement) => {
       const { instance, zone, vmCid } = placement;
-      const listed = listing.get(instanceName(instance));
+      const monit = observation.monit.get(instanceName(instance));
+      const listed = withVotingEtcd(
+        listing.get(instanceName(instance)),
+        observation.quorums?.get(instance.group),
+        monit,
+      );
       const problems = attributed
         .filter(({ subject }) => subject !== undefined && isSameInstance(subject, instance))
         .map(({ problem }) => problem);
-      const monit = observation.monit.get(instanceName(instance));
       const found = diagnose(placement, listed, problems, monit);
       const action = observation.unfinished?.get(instanceName(instance));
       const condition: InstanceCondition =
         found.kind === "stopped-on-purpose" && action !== undefined ? { kind: "left-stopped", action } : found;
-      return { instance, zone, vmCid, condition, fullDisks: listed?.fullDisks ?? [] };
+      const isLost = condition.kind === "agent-unresponsive" || condition.kind === "vm-missing";
+      const isSilent = vmCid !== undefined && (isLost || listed?.jobState === "unresponsive agent");
+      return { instance, zone, vmCid, condition, fullDisks: listed?.fullDisks ?? [], isSilent };
     });
+}
+
+/** An agent's report lags behind a repair of etcd, so the member's own vote overrides it. */
+function withVotingEtcd(
+  listed: BoshInstance | undefined,
+  quorum: GroupQuorum | undefined,
+  monit: MonitObservation | undefined,
+): BoshInstance | undefined {
+  if (listed?.jobState !== "failing" || quorum?.kind !== "known") return listed;
+  const votes = quorum.voters.some(
+    ({ instance, isHealthy }) => isHealthy && instance && isSameInstance(instance, listed.instance),
+  );
+  const failing = failingProcesses(listed, monit);
+  if (!votes || !failing.some(({ name, obstacle }) => name === etcdProcess && obstacle === undefined)) return listed;
+  const processes = listed.processes.filter(({ name }) => name !== etcdProcess);
+  return { ...listed, processes, jobState: failing.length === 1 ? "running" : "failing" };
 }
 
 /** Returns the identifiers that the director may use for each instance: its name, VM id and disk ids. */
@@ -114,6 +138,7 @@ function failingProcesses(listed: BoshInstance, monit: MonitObservation | undefi
         state,
         monitStatus: process?.status,
         obstacle: process === undefined ? undefined : obstacleOf(process),
+        ...knownFields({ expiredCertificate: process?.expiredCertificate }),
       };
     });
 }

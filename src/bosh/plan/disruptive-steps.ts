@@ -1,7 +1,7 @@
 // Adds safeguards around disruptive remedies (repairs such as a reboot or a recreate). The order is: take a snapshot if data could be
-// lost, pause the resurrector, apply the remedies, resume the resurrector. Remedies that use a cloud check (`bosh cck`) share one check.
+// lost, pause the resurrector, apply the remedies, resume the resurrector. The remedies of a batch share one cloud check (`bosh cck`).
 
-import type { DeploymentCase } from "../bosh-plan";
+import type { DeploymentCase, DiagnosedCase } from "../bosh-plan";
 import type { DiagnosedInstance } from "../condition";
 import { compareInstances, instanceName } from "../deployment";
 import type { ProblemTarget } from "../resolution";
@@ -9,9 +9,9 @@ import { pauseConfigName } from "../resurrection";
 import type { BoshStep } from "../step";
 import type { ResolveProblemsStep } from "../steps/cloud-check";
 import { isDestructive } from "../steps/step-kind";
-import { quorumGroupOf } from "./quorum";
 import type { RemedySteps } from "./remedy-parts";
 import { isResurrectionActive } from "./resurrection";
+import { inBatches } from "./trial";
 
 // The health monitor reads the resurrection configs once a minute. Source: cloudfoundry/bosh jobs/health_monitor/spec, intervals.
 const monitorIntervalSeconds = 60;
@@ -24,7 +24,7 @@ export interface InstanceRemedy {
 }
 
 /** Returns the steps of the disruptive remedies, with the safeguards before and after them. */
-export function disruptiveSteps(given: DeploymentCase, treatments: readonly InstanceRemedy[]): readonly BoshStep[] {
+export function disruptiveSteps(given: DiagnosedCase, treatments: readonly InstanceRemedy[]): readonly BoshStep[] {
   const { declaration, observation } = given;
   const { deployment } = declaration;
   const configName = pauseConfigName(deployment);
@@ -39,7 +39,7 @@ export function disruptiveSteps(given: DeploymentCase, treatments: readonly Inst
   return [
     ...snapshotSteps(given, treatments),
     ...pause,
-    ...mergeCloudChecks(treatments.flatMap(({ remedy }) => remedy.steps)),
+    ...inBatches(given, treatments).flatMap((batch) => mergeCloudChecks(batch.flatMap(({ remedy }) => remedy.steps))),
     ...(pause.length > 0 || observation.isPauseOurs ? [resume] : []),
   ];
 }
@@ -51,9 +51,10 @@ function snapshotSteps(
 ): readonly BoshStep[] {
   return treatments
     .filter(({ diagnosed, remedy }) => {
-      if (!isDestructive(remedy.harm) || quorumGroupOf(declaration, diagnosed.instance)?.hasEtcd !== true) return false;
       const quorum = observation.quorums.get(diagnosed.instance.group);
-      return quorum?.kind !== "known" || !quorum.hasVerifiedSnapshot;
+      // A snapshot needs a quorum. The persistent disk is kept in any case.
+      const isPossible = quorum?.kind === "known" && quorum.voters.some(({ isHealthy }) => isHealthy);
+      return isDestructive(remedy.harm) && isPossible && !quorum.hasVerifiedSnapshot;
     })
     .map(({ diagnosed: { instance } }): BoshStep => {
       const reason = `the VM of ${instanceName(instance)} is about to be deleted, so a verified snapshot is stored elsewhere first`;
@@ -89,7 +90,7 @@ function pauseSteps(
   return [{ kind: "pauseResurrection", deployment, configName, reason }, wait];
 }
 
-/** Merges all cloud checks into one step, because each scan needs the deployment lock and renumbers all problems. */
+/** Merges the cloud checks into one step, because each scan needs the deployment lock and renumbers all problems. */
 function mergeCloudChecks(steps: readonly BoshStep[]): readonly BoshStep[] {
   const cloudChecks = steps.filter((step) => step.kind === "resolveProblems");
   const [first] = cloudChecks;

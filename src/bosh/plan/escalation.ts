@@ -11,10 +11,17 @@ import type {
   DeploymentCase,
   EscalationPath,
 } from "../bosh-plan";
-import type { DiagnosedInstance } from "../condition";
+import {
+  type DiagnosedInstance,
+  etcdProcess,
+  failingProcesses,
+  type InstanceCondition,
+  isEtcdFailing,
+} from "../condition";
 import { instanceName, isSameInstance } from "../deployment";
 import { changedInstances, remedyNoun } from "../step";
 import { harm } from "../steps/step-kind";
+import { ownCauses } from "./causes";
 import { consentsOf, gateBoshSteps } from "./gate";
 import { chooseRemedy } from "./remedy";
 import type { RemedySteps } from "./remedy-parts";
@@ -23,9 +30,9 @@ import type { RemedySteps } from "./remedy-parts";
 export function forecastEscalations(
   declaration: BoshDeploymentDeclaration,
   observation: BoshObservation,
-  { diagnoses, blockers, putOff }: Pick<BoshPlan, "diagnoses" | "blockers" | "putOff">,
+  { diagnoses, blockers }: Pick<BoshPlan, "diagnoses" | "blockers">,
 ): readonly EscalationPath[] {
-  const refused = new Set([...blockers, ...putOff].map(({ where }) => where));
+  const refused = new Set(blockers.map(({ where }) => where));
   return diagnoses
     .filter(({ instance }) => !refused.has(instanceName(instance)))
     .flatMap((diagnosed) => forecastInstance({ declaration, observation }, diagnosed) ?? []);
@@ -42,13 +49,16 @@ function forecastInstance(
     // The remedy for this instance is not known yet, so allow only non-destructive remedies.
     return { instance, remedies: [], harmMax: harm.create };
   }
-  const supposed: DiagnosedInstance = isSwept ? { ...diagnosed, condition: { kind: "agent-unresponsive" } } : diagnosed;
+  const supposed: DiagnosedInstance = {
+    ...diagnosed,
+    condition: isSwept ? { kind: "agent-unresponsive" } : afterEtcd(condition),
+  };
   const remedies: RemedySteps[] = [];
   let attempts = observation.attempts;
   for (;;) {
     // Ignore the other instances. They may block this remedy now, but it may become possible once they are repaired.
     const given = { declaration, observation: { ...observation, attempts } };
-    const remedy = chooseRemedy(given, supposed, () => []);
+    const remedy = chooseRemedy(given, supposed);
     const last = remedies.at(-1);
     if (remedy.kind !== "steps" || remedy.harm <= (last?.harm ?? harm.none) || !passesGate(given, supposed, remedy)) {
       if (last === undefined) return undefined;
@@ -60,10 +70,18 @@ function forecastInstance(
   }
 }
 
-/** Leaves the votes out, because they change as other instances are repaired. The gate counts them when the remedy is planned. */
+/** Returns the condition that remains once etcd runs. */
+function afterEtcd(condition: InstanceCondition): InstanceCondition {
+  if (!isEtcdFailing(condition)) return condition;
+  const processes = failingProcesses(condition).filter(({ name }) => name !== etcdProcess);
+  return processes.length === 0 ? { kind: "running" } : { kind: "process-failing", processes };
+}
+
+/** Leaves out the votes and the shared causes, which change as other instances are repaired. The gate sees them when the remedy is planned. */
 function passesGate(given: DeploymentCase, diagnosed: DiagnosedInstance, { steps }: RemedySteps): boolean {
-  const withoutVotes = { ...given, declaration: { ...given.declaration, quorumGroups: [] } };
-  return gateBoshSteps(withoutVotes, [diagnosed], steps, consentsOf(given)).size === 0;
+  const declaration = { ...given.declaration, quorumGroups: [] };
+  const alone = { ...given, declaration, diagnoses: [diagnosed], causes: ownCauses(diagnosed) };
+  return gateBoshSteps(alone, steps, consentsOf(given)).size === 0;
 }
 
 /** Returns made-up attempts in which the remedy did not help. Each has the result that makes the planner choose a further remedy. */

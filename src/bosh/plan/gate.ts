@@ -6,14 +6,16 @@ import { Consents } from "../../core/consent";
 import type { Disturbance } from "../../core/disturbance";
 import { gate, type Hazard, type Situation, type Standing } from "../../core/gate";
 import { attemptsOn } from "../attempt";
-import type { BoshBlocker, DeploymentCase } from "../bosh-plan";
+import type { BoshBlocker, DeploymentCase, DiagnosedCase } from "../bosh-plan";
 import { type DiagnosedInstance, type FailingProcess, isEtcdFailing } from "../condition";
 import { instanceName, isSameInstance } from "../deployment";
 import { pauseHolder } from "../resurrection";
 import { type BoshStep, changedInstances, harmOf, isDisruptiveBoshStep, kindOf } from "../step";
 import { isDestructive } from "../steps/step-kind";
+import { causeBlocker } from "./causes";
 import { describeCondition, mustRun } from "./diagnosis";
 import { voteHazard } from "./quorum";
+import { trialHazards } from "./trial";
 
 type GatedInstance = DeploymentCase & DiagnosedInstance;
 
@@ -24,12 +26,11 @@ export function consentsOf({ declaration, observation: { lasting } }: Deployment
 
 /** Returns the instances whose steps must not run, by name, each with its blockers. The deployment's name stands for its own steps. */
 export function gateBoshSteps(
-  given: DeploymentCase,
-  diagnoses: readonly DiagnosedInstance[],
+  given: DiagnosedCase,
   steps: readonly BoshStep[],
   consents: Consents,
 ): ReadonlyMap<string, readonly BoshBlocker[]> {
-  const byName = new Map(diagnoses.map((diagnosed) => [instanceName(diagnosed.instance), diagnosed]));
+  const byName = new Map(given.diagnoses.map((diagnosed) => [instanceName(diagnosed.instance), diagnosed]));
   const split = steps.flatMap(splitByInstance);
   const harms = worstHarms(split);
   const situation: Situation<BoshStep, BoshBlocker> = {
@@ -39,9 +40,7 @@ export function gateBoshSteps(
       if (disturbance.kind === "settings") return assessResurrector(given, step, steps);
       const diagnosed = byName.get(disturbance.where);
       if (diagnosed === undefined) return { state: "unknown", reason: undefined, incarnation: "" };
-      // A consent to a reboot must not cover the deletion of the same VM.
-      const incarnation = `${diagnosed.vmCid} ${harms.get(disturbance.where)}`;
-      return { ...assessInstance({ ...given, ...diagnosed }, disturbance, step), incarnation };
+      return assessInstance(given, diagnosed, disturbance, step, harms.get(disturbance.where) ?? 0);
     },
   };
   const held = new Map<string, readonly BoshBlocker[]>();
@@ -79,22 +78,49 @@ function assessResurrector(
   return { state: "works", reason: isNeeded ? "fault" : undefined, incarnation: String(holder?.sinceMs ?? "") };
 }
 
+/** `level` is the highest harm level of the instance's steps. */
 function assessInstance(
-  given: GatedInstance,
+  given: DiagnosedCase,
+  diagnosed: DiagnosedInstance,
   disturbance: Disturbance,
   step: BoshStep,
-): Omit<Standing<BoshBlocker>, "incarnation"> {
-  const { condition } = given;
-  const state = condition.kind === "running" ? "works" : "unknown";
-  if (disturbance.kind !== "vote") {
-    const reason = callsFor(given, disturbance, step) ? "fault" : undefined;
-    return { state, reason, hazards: stopHazards(given) };
+  level: number,
+): Standing<BoshBlocker> {
+  const state = diagnosed.condition.kind === "running" ? "works" : "unknown";
+  // A consent to a reboot must not cover the deletion of the same VM.
+  const incarnation = `${diagnosed.vmCid} ${level}`;
+  if (disturbance.kind === "vote") {
+    const hazard = voteHazard(given, diagnosed, incarnation);
+    // A vote stops only with its VM or process, whose standing decides whether the step has a reason.
+    return { state, incarnation, reason: "fault", hazards: hazard === undefined ? [] : [hazard] };
   }
-  const hazard = voteHazard(given, given.instance);
-  // An instance that was not queried may be healthy, so a mass recovery leaves it out without a blocker.
-  const reported = hazard && condition.kind === "not-observed" ? { risk: hazard.risk } : hazard;
-  // A vote stops only with its VM or process, whose standing decides whether the step has a reason.
-  return { state, reason: "fault", hazards: reported === undefined ? [] : [reported] };
+  const own = { ...given, ...diagnosed };
+  const hazards = [
+    ...stopHazards(own),
+    ...causeHazards(given, diagnosed, level),
+    ...trialHazards(given, diagnosed, level),
+  ];
+  return { state, incarnation, reason: callsFor(own, disturbance, step) ? "fault" : undefined, hazards };
+}
+
+/** No consent deletes a VM that could not be created again, or takes etcd's turn. */
+// guard: bosh-remedy-defeated-by-cause
+function causeHazards(
+  { causes }: DiagnosedCase,
+  diagnosed: DiagnosedInstance,
+  level: number,
+): readonly Hazard<BoshBlocker>[] {
+  return causes
+    .filter(({ defeats = Number.POSITIVE_INFINITY, affects }) => level >= defeats && affects.includes(diagnosed))
+    .map((cause) => {
+      const { code, where, text, affects } = cause;
+      const refusal = causeBlocker(cause);
+      const isOutage = code === "zone-down" || code === "agents-silent";
+      if (code === "etcd-not-running" || (isOutage && isDestructive(level))) return { refusal };
+      const facts = { code, vms: affects.flatMap(({ vmCid }) => vmCid ?? []) };
+      const summary = `repair one VM as a trial, although ${text}`;
+      return { refusal, risk: { kind: "defeated-remedy", where, facts, summary } };
+    });
 }
 
 /** Checks whether the instance has a fault that calls for this disturbance, and not for a smaller one. */
@@ -106,9 +132,8 @@ function callsFor(given: GatedInstance, { kind, subject }: Disturbance, step: Bo
     case "starting":
     case "errand":
     case "ignored":
-      return false;
     case "not-observed":
-      return keepsVm && declaration.isMassRecovery;
+      return false;
     case "vm-missing":
       return true;
     case "disk-problem":

@@ -1,65 +1,156 @@
-// Decides whether an instance can be taken down temporarily if its group forms a quorum. Counts the healthy voters that would remain.
+// Decides whether a step would remove a working vote that its group needs. A silent agent says nothing about its member.
+//
+//   member    its peers                          the step
+//   down      anything                           runs
+//   other     all work                           runs, with consent if etcd cannot do without the member
+//   other     enough work for a quorum           needs consent
+//   silent    too few work                       needs consent
+//   works     too few work                       is refused
 
 import { type Advice, advice, quorate } from "../../core/advice";
-import { monthOf, severalDownRisk } from "../../core/consent/risk";
+import { monthOf, type Risk, severalDownRisk } from "../../core/consent/risk";
 import type { Hazard } from "../../core/gate";
 import { majorityOf } from "../../core/majority";
-import type {
-  BoshBlocker,
-  BoshBlockerReason,
-  BoshDeploymentDeclaration,
-  DeploymentCase,
-  QuorumGroup,
-} from "../bosh-plan";
+import type { BoshBlocker, BoshBlockerReason, BoshCause, DiagnosedCase, QuorumGroup } from "../bosh-plan";
+import { type DiagnosedInstance, failingProcesses } from "../condition";
 import { type InstanceRef, instanceName, isSameInstance } from "../deployment";
+import { harm } from "../steps/step-kind";
+import { zoneCauseOf } from "./causes";
+import { describeCondition } from "./diagnosis";
+import { isQuorumProcess, quorumGroupOf } from "./quorum-groups";
 
-export function quorumGroupOf(declaration: BoshDeploymentDeclaration, instance: InstanceRef): QuorumGroup | undefined {
-  return declaration.quorumGroups.find(({ group }) => group === instance.group);
+type Vote = "works" | "down" | "unknown";
+
+/** `member` is undefined for a voter that matches no instance. */
+interface Voter {
+  readonly member: DiagnosedInstance | undefined;
+  readonly vote: Vote;
 }
 
-/** Returns the hazard to the group's quorum if the instance stopped voting now. */
+/** Returns the hazard to the group's quorum if the instance stopped voting now. `incarnation` identifies its VM and the step. */
 // guard: bosh-repair-without-safe-quorum
 export function voteHazard(
-  { declaration, observation }: DeploymentCase,
-  target: InstanceRef,
+  given: DiagnosedCase,
+  target: DiagnosedInstance,
+  incarnation: string,
 ): Hazard<BoshBlocker> | undefined {
-  const group = quorumGroupOf(declaration, target);
+  const { declaration, observation } = given;
+  const group = quorumGroupOf(declaration, target.instance);
   if (group === undefined) return undefined;
+  const voters = votersOf(given, group);
+  // guard: bosh-down-member-has-no-vote
+  if ((voters.find(({ member }) => member === target)?.vote ?? reportedVote(given, target)) === "down")
+    return undefined;
+  const peers = voters.filter(({ member }) => member !== target);
+  const failing = peers.filter(({ vote }) => vote !== "works");
+  const where = instanceName(target.instance);
+  const blocked = (reason: BoshBlockerReason, why: string, nextStep: Advice, risk?: Risk): Hazard<BoshBlocker> => ({
+    refusal: { reason, where, message: `cannot repair ${where}: ${why}`, nextStep },
+    risk,
+  });
   const quorum = observation.quorums.get(group.group);
-  // Quorate cannot query a Galera cluster's quorum. The only safeguard for such groups is to repair one instance at a time.
-  if (!group.hasEtcd && quorum === undefined) return undefined;
-  const where = instanceName(target);
-  const blocked = (reason: BoshBlockerReason, why: string, nextStep: Advice): Hazard<BoshBlocker> => {
-    return { refusal: { reason, where, message: `cannot repair ${where}: ${why}`, nextStep } };
-  };
-  if (quorum?.kind !== "known") {
-    const why = quorum?.why ?? "its members were not queried";
+  const isSilenceWhy =
+    failing.some(({ member }) => member?.isSilent) || (target.isSilent && (failing.length > 0 || peers.length === 0));
+  if (group.hasEtcd && group.isFound !== true && quorum?.kind !== "known" && !isSilenceWhy)
     return blocked(
       "quorum-unknown",
-      `the quorum status of '${group.group}' is unknown (${why})`,
+      `the quorum status of '${group.group}' is unknown (${quorum?.why ?? "its members were not queried"})`,
       advice`give quorate access to the group's etcd, then run ${quorate("preview")} again`,
     );
+  const [left, needed] = [peers.length - failing.length, majorityOf(voters.length)];
+  if (failing.length === 0 && (left >= needed || !group.hasEtcd)) return undefined;
+  const interruption: Risk = {
+    kind: "last-copy",
+    where,
+    facts: { subject: group.group, incarnation },
+    summary: `repair ${where}, although '${group.group}' may be down until it is back`,
+  };
+  if (failing.length === 0) {
+    const state = target.isSilent ? "may still serve" : "still serves";
+    const why = `its etcd ${state}, and the cluster is down without it; its persistent disk would be kept`;
+    return blocked("last-working-copy", why, "choose a time for the downtime", interruption);
   }
-  const { voters } = quorum;
-  const others = voters.filter(({ instance }) => instance === undefined || !isSameInstance(instance, target));
-  const healthyAfter = others.filter(({ isHealthy }) => isHealthy).length;
-  const needed = majorityOf(voters.length);
-  // guard: bosh-repair-loses-quorum
-  if (healthyAfter < needed) {
+  const names = failing.map(({ member }) =>
+    member === undefined ? "an undeclared member" : instanceName(member.instance),
+  );
+  if (left >= needed) {
+    const timeSeconds = quorum?.kind === "known" ? (quorum.timeSeconds ?? 0) : 0;
+    const outage = `${observation.lastRepairId ?? 0} ${monthOf(timeSeconds)}`;
+    const risk = severalDownRisk({ cluster: declaration.deployment, members: [where, ...names].sort(), outage });
     return blocked(
-      "quorum-would-be-lost",
-      `only ${healthyAfter} of ${voters.length} voters would be healthy, and quorum needs ${needed}`,
-      "recover another member first, or restore the cluster from a named snapshot if quorum is already lost",
+      "several-nodes-down",
+      `another member of '${group.group}' is also down`,
+      "find the common cause",
+      risk,
     );
   }
-  if (healthyAfter === others.length) return undefined;
-  const down = others
-    .filter(({ isHealthy }) => !isHealthy)
-    .map(({ instance }) => (instance === undefined ? "an undeclared member" : instanceName(instance)));
-  const members = [where, ...down].sort();
-  const outage = `${observation.lastRepairId ?? 0} ${monthOf(quorum.timeSeconds ?? 0)}`;
-  return {
-    ...blocked("several-nodes-down", `another member of '${group.group}' is also down`, "find the common cause"),
-    risk: severalDownRisk({ cluster: declaration.deployment, members, outage }),
-  };
+  const why = `only ${left} of ${voters.length} voters would be known to work, and quorum needs ${needed}`;
+  const nextStep = target.isSilent
+    ? advice`restart the agent on ${where} (\`sv restart agent\`) or power its VM on, then run ${quorate("up")} again`
+    : advice`first recover ${failing.map(({ member }, index) => describePeer(names[index], member)).join("; and ")}`;
+  return blocked("quorum-would-be-lost", why, nextStep, target.isSilent ? interruption : undefined);
+}
+
+function describePeer(name = "", member: DiagnosedInstance | undefined): string {
+  return member === undefined || member.condition.kind === "running"
+    ? name
+    : `${name}: ${describeCondition(member.condition)}`;
+}
+
+/**
+ * Returns a cause for each group that is shown to have no quorum. Without etcd, no Kubernetes component runs on any VM. Another
+ * database must be bootstrapped by hand, so a new VM helps none of its failing members.
+ */
+export function lostQuorums(given: DiagnosedCase): readonly BoshCause[] {
+  return given.declaration.quorumGroups.flatMap((group): readonly BoshCause[] => {
+    const voters = votersOf(given, group);
+    const down = voters.filter(({ vote }) => vote === "down").length;
+    if (voters.length - down >= majorityOf(voters.length) || (voters.length < 3 && !group.hasEtcd)) return [];
+    const affects = given.diagnoses.filter(({ instance, condition }) =>
+      failingProcesses(condition).some(({ name }) =>
+        group.hasEtcd ? name.startsWith("kube") : instance.group === group.group && isQuorumProcess(name),
+      ),
+    );
+    if (affects.length === 0) return [];
+    const text = `'${group.group}' has no quorum: ${down} of its ${voters.length} members are down`;
+    const defeats = group.hasEtcd ? harm.restartProcess : harm.recreate;
+    const code = group.hasEtcd ? "etcd-not-running" : "database-without-quorum";
+    return [{ code, where: group.group, text, explains: [], affects, defeats }];
+  });
+}
+
+/** etcd's own answers beat the agents' reports. */
+function votersOf(given: DiagnosedCase, { group }: QuorumGroup): readonly Voter[] {
+  const members = given.diagnoses.filter(
+    ({ instance, condition }) => instance.group === group && condition.kind !== "errand",
+  );
+  const quorum = given.observation.quorums.get(group);
+  if (quorum?.kind !== "known") return members.map((member) => ({ member, vote: reportedVote(given, member) }));
+  const isLost = quorum.voters.every(({ isHealthy }) => !isHealthy);
+  return quorum.voters.map(({ instance, isHealthy }): Voter => {
+    const member = instance && members.find((own) => isSameInstance(own.instance, instance));
+    if (isHealthy) return { member, vote: "works" };
+    const reported = member === undefined ? "unknown" : reportedVote(given, member);
+    // Without a quorum, a member that is known to run is the one that the others will join.
+    if (isLost) return { member, vote: reported === "works" ? "works" : "down" };
+    return { member, vote: reported === "down" ? "down" : "unknown" };
+  });
+}
+
+function reportedVote({ observation, causes }: DiagnosedCase, member: DiagnosedInstance): Vote {
+  const { instance, vmCid, condition, isSilent } = member;
+  const listed = observation.instances?.find((own) => isSameInstance(own.instance, instance));
+  if (vmCid === undefined || condition.kind === "vm-missing" || listed?.jobState === "stopped") return "down";
+  if (listed !== undefined && listed.desiredState !== "started" && listed.jobState !== "running") return "down";
+  if (isSilent) return (isOff(observation.probes, instance) ?? zoneCauseOf(causes, member)) ? "down" : "unknown";
+  const states = listed?.processes.filter(({ name }) => isQuorumProcess(name)).map(({ state }) => state) ?? [];
+  if (states.length === 0) return listed?.jobState === "running" ? "works" : "unknown";
+  if (states.every((state) => state === "running")) return "works";
+  // A process that monit does not monitor may run.
+  return states.includes("failing") ? "down" : "unknown";
+}
+
+function isOff(probes: DiagnosedCase["observation"]["probes"], instance: InstanceRef): boolean | undefined {
+  const answers = probes?.get(instanceName(instance));
+  return answers === undefined ? undefined : !answers;
 }

@@ -17,14 +17,12 @@ export interface InstanceCase extends DiagnosedInstance, DeploymentCase {
   readonly name: string;
   /** The attempts on this instance in this run, whether or not they succeeded. */
   readonly tried: readonly BoshAttempt[];
-  /** All other instances. To show the fallback steps in a preview, escalation.ts passes none: it assumes that they are healthy by then. */
-  readonly others: () => readonly DiagnosedInstance[];
 }
 
 export interface RemedySteps {
   readonly kind: "steps";
   readonly steps: readonly BoshStep[];
-  /** A {@link harm} level. Remedies with the same level are ordered by instance name. */
+  /** The highest {@link harm} level of its steps. */
   readonly harm: number;
 }
 
@@ -40,20 +38,18 @@ const startTimeoutMs = 600_000;
 /** monit checks about every ten seconds. A process that is still down after nine checks is not going to start. */
 export const restartTimeoutMs = 90_000;
 
-/** Builds a remedy. Its harm defaults to the highest harm level among its steps. */
-export function remedyOf(steps: readonly BoshStep[], harmDone = Math.max(...steps.map(harmOf))): RemedySteps {
-  return { kind: "steps", steps, harm: harmDone };
+export function remedyOf(steps: readonly BoshStep[]): RemedySteps {
+  return { kind: "steps", steps, harm: Math.max(...steps.map(harmOf)) };
 }
 
 /** Returns a step that resolves the instance's problems with a cloud check. */
 export function resolve(
-  { declaration: { deployment, quorumGroups }, observation: { maxInFlight }, instance }: InstanceCase,
+  { declaration: { deployment }, observation: { maxInFlight }, instance }: InstanceCase,
   preferences: readonly ResolutionPreference[],
   reason: string,
 ): BoshStep {
-  const oneOfGroups = quorumGroups.map(({ group }) => group);
   const targets = [{ instance, preferences }];
-  return { kind: "resolveProblems", deployment, targets, oneOfGroups, ...knownFields({ maxInFlight }), reason };
+  return { kind: "resolveProblems", deployment, targets, ...knownFields({ maxInFlight }), reason };
 }
 
 export function waitForInstance(

@@ -11,6 +11,7 @@ import { type DiagnosedInstance, type FailingProcess, instanceNeedsRepair, isEtc
 import { instanceName } from "../deployment";
 import { canChangeOneInstance, oneInstanceSince } from "../director-version";
 import type { BoshStep } from "../step";
+import { causeAdvice } from "./causes";
 import {
   blocked,
   exhausted,
@@ -29,17 +30,13 @@ import { createSteps, createVm, repairAgent, repairDisk } from "./vm-remedy";
 const stopErrorPattern = /Stopping (Monitored Services|services)/;
 
 /** Chooses the least harmful remedy that can help an instance and has not failed yet. */
-export function chooseRemedy(
-  deployment: DeploymentCase,
-  diagnosed: DiagnosedInstance,
-  others: () => readonly DiagnosedInstance[],
-): Remedy {
+export function chooseRemedy(deployment: DeploymentCase, diagnosed: DiagnosedInstance): Remedy {
   const { instance, condition } = diagnosed;
   if (condition.kind === "running" || condition.kind === "errand" || condition.kind === "not-observed")
     return { kind: "nothing" };
   const name = instanceName(instance);
   const tried = attemptsOn(deployment.observation.attempts, instance);
-  const given: InstanceCase = { ...deployment, ...diagnosed, name, tried, others };
+  const given: InstanceCase = { ...deployment, ...diagnosed, name, tried };
   const isBoshRepair = instanceNeedsRepair(condition) && !isEtcdFailing(condition);
   const refused = isBoshRepair ? notCarriedOut(given) : undefined;
   if (refused !== undefined) return refused;
@@ -60,16 +57,7 @@ export function chooseRemedy(
     case "left-stopped":
       return finishAction(given);
     case "process-failing":
-      return isEtcdFailing(condition)
-        ? {
-            kind: "note",
-            finding: note(
-              "etcd-process-failing",
-              given.declaration.deployment,
-              leftToEtcdPlan(name, condition.processes),
-            ),
-          }
-        : repairProcesses(given, condition.processes);
+      return isEtcdFailing(condition) ? awaitEtcd(given) : repairProcesses(given, condition.processes);
     case "agent-unresponsive":
       return repairAgent(given);
     case "vm-missing":
@@ -81,10 +69,9 @@ export function chooseRemedy(
   }
 }
 
-function leftToEtcdPlan(name: string, processes: readonly FailingProcess[]): string {
-  const others = processes.map((process) => process.name).filter((process) => process !== "etcd");
-  const later = others.length === 0 ? "" : `; ${others.join(", ")} will be repaired afterwards`;
-  return `etcd is not running on ${name}: the ControlPlane resource repairs it, because quorum must be checked before etcd starts${later}`;
+function awaitEtcd(given: InstanceCase): Remedy {
+  const code = "etcd-not-running";
+  return blocked(given, code, `etcd is not running on ${given.name}`, causeAdvice({ code }));
 }
 
 /**

@@ -1,10 +1,16 @@
 // Repairs for the problems that a cloud check finds: an unresponsive agent, a missing VM, or a disk that is not mounted correctly.
 
-import { advice, quorate } from "../../core/advice";
 import type { InstanceCondition } from "../condition";
 import { canChangeOneInstance } from "../director-version";
-import { chooseResolution, reattachDisk, reattachDiskAndReboot, rebootFirst, recreateFirst } from "../resolution";
-import type { BoshStep } from "../step";
+import {
+  chooseResolution,
+  createMissing,
+  reattachDisk,
+  reattachDiskAndReboot,
+  rebootFirst,
+  recreateFirst,
+} from "../resolution";
+import { type BoshStep, harmOf } from "../step";
 import { harm } from "../steps/step-kind";
 import { describeCondition } from "./diagnosis";
 import {
@@ -18,25 +24,12 @@ import {
   waitForInstance,
 } from "./remedy-parts";
 
-/** Reboots a VM whose agent is unresponsive. If that does not help, recreates it, unless its entire zone is down. */
+/** Reboots a VM whose agent is unresponsive. If that does not help, recreates it. */
 export function repairAgent(given: InstanceCase): Remedy {
-  const { name, zone } = given;
+  const { name } = given;
   const tried = cloudCheckAttempts(given);
   if (tried.length === 0)
     return remedyOf([resolve(given, rebootFirst, `${name} is unresponsive and will be rebooted`)]);
-  const neighbours = given
-    .others()
-    .filter((other) => other.zone === zone && zone !== undefined && other.vmCid !== undefined);
-  const isZoneSilent = neighbours.length > 0 && neighbours.every(({ condition }) => isSilent(condition));
-  if (isZoneSilent) {
-    // Recreating would delete the VMs on hosts that are down, and then find no host for the new VMs.
-    return blocked(
-      given,
-      "zone-down",
-      `not recreating ${name}: a reboot did not recover it and every VM in zone ${zone ?? ""} is unresponsive, so the zone's hosts are probably down`,
-      advice`bring the zone's hosts back online, then run ${quorate("up")} again`,
-    );
-  }
   if (tried.length > 1) return exhausted(given, tried);
   return remedyOf([resolve(given, recreateFirst, `a reboot did not recover ${name}, so it will be recreated`)]);
 }
@@ -45,29 +38,24 @@ function cloudCheckAttempts({ tried }: InstanceCase): InstanceCase["tried"] {
   return tried.filter(({ step }) => step.kind === "resolveProblems");
 }
 
-function isSilent({ kind }: InstanceCondition): boolean {
-  return kind === "agent-unresponsive" || kind === "vm-missing" || kind === "not-observed";
-}
-
 /** Creates a missing VM with a single-instance request if possible. Falls back to a cloud check. */
 export function createVm(given: InstanceCase, isForgotten: boolean): Remedy {
   const { name, observation } = given;
   const tried = given.tried.filter(({ step }) => step.kind === "resolveProblems" || step.kind === "createVm");
-  if (tried.length > 1) return exhausted(given, tried);
+  const isChecked = tried.some(({ step }) => step.kind === "resolveProblems" && harmOf(step) === harm.create);
+  if (tried.length > 1 || isChecked) return exhausted(given, tried);
   // `createSteps` creates the VM with `bosh start`, which would also start an instance that is stopped on purpose.
   // A cloud check keeps such an instance stopped.
   const shouldRun = listingOf(given)?.desiredState === "started" || observation.unfinished?.has(name) === true;
   const mayStart = isForgotten && shouldRun && tried.length === 0;
   const reason = isForgotten ? `${name} has no VM` : `the VM of ${name} is missing from the IaaS`;
-  const steps = mayStart ? createSteps(given, reason) : [resolve(given, recreateFirst, reason)];
-  // Use `harm.create` even if the cloud check's resolution is `recreate_vm`. The VM is already gone, so nothing can be lost.
-  return remedyOf(steps, harm.create);
+  return remedyOf(mayStart ? createSteps(given, reason) : [resolve(given, createMissing, reason)]);
 }
 
 /** Returns the steps that create a VM for an instance for which the director has no VM on record. */
 export function createSteps(given: InstanceCase, reason: string): readonly BoshStep[] {
   const { declaration, observation, instance } = given;
-  if (!canChangeOneInstance(observation.version)) return [resolve(given, recreateFirst, reason)];
+  if (!canChangeOneInstance(observation.version)) return [resolve(given, createMissing, reason)];
   return [{ kind: "createVm", deployment: declaration.deployment, instance, reason }, waitForInstance(given, reason)];
 }
 

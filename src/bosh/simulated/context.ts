@@ -40,6 +40,7 @@ export interface DeploymentContext extends TaskContext {
 export interface VmHooks {
   readonly deleted: (instance: SimulatedInstance) => void;
   readonly created: (instance: SimulatedInstance) => void;
+  readonly rebooted?: (instance: SimulatedInstance) => void;
 }
 
 /** Called when an ssh user is created or removed. If a real sshd stands in for the VM, the hooks can apply the same change there. */

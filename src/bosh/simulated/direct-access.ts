@@ -2,6 +2,7 @@
 // reached through the real client, so simulated repairs (rehearsals and drills) send the same requests as `up`, but without a network.
 
 import { commandFailedError } from "../../core/errors";
+import { majorityOf } from "../../core/majority";
 import { directorClient } from "../client/director-client";
 import type { HttpTransport } from "../client/http";
 import type { InstanceRef } from "../deployment";
@@ -20,6 +21,8 @@ import type { SimulatedDirector } from "./simulated-director";
 import {
   canProcessRun,
   isAgentResponsive,
+  isProcessRunning,
+  isVmOn,
   nameOf,
   type SimulatedInstance,
   type SimulatedProcess,
@@ -70,8 +73,19 @@ export class SimulatedInstanceAccess implements InstanceAccess {
     }
     return {
       kind: "observed",
-      processes: instance.vm.processes.map(toMonitProcess).sort((a, b) => (a.name < b.name ? -1 : 1)),
+      processes: instance.vm.processes
+        .map((process) => toMonitProcess(instance, process))
+        .sort((a, b) => (a.name < b.name ? -1 : 1)),
     };
+  }
+
+  async probeVms(deployment: string, { group, id }: InstanceRef, addresses: readonly string[]) {
+    const { world } = this.director;
+    const { instances } = this.director.deployment(deployment);
+    const probed = isAgentResponsive(world, this.director.instance(deployment, group, id)) ? instances : [];
+    return new Map(
+      probed.filter(({ address }) => addresses.includes(address)).map((own) => [own.address, isVmOn(world, own)]),
+    );
   }
 
   async restartProcess(deployment: string, { group, id }: InstanceRef, name: string): Promise<void> {
@@ -97,24 +111,23 @@ const monitStatuses: Readonly<Record<SimulatedProcess["state"], string>> = {
   unknown: "not monitored - restart pending",
 };
 
-function toMonitProcess(process: SimulatedProcess): MonitProcess {
+function toMonitProcess({ hindered }: SimulatedInstance, process: SimulatedProcess): MonitProcess {
   const { name, hasJobDirectory, state } = process;
   return {
     name,
     status: monitStatuses[state],
     hasJobDirectory,
     missingExecutable: hasJobDirectory ? undefined : `/var/vcap/jobs/${name}/bin/ctl`,
+    ...(hindered?.process === name &&
+      hindered.by === "expired-certificate" && { expiredCertificate: `/var/vcap/jobs/${name}/config/server.crt` }),
   };
 }
 
 export function hasEtcdVote(world: SimulatedWorld, instance: SimulatedInstance): boolean {
-  return (
-    isAgentResponsive(world, instance) &&
-    instance.vm?.processes.some(({ name, state }) => name === "etcd" && state === "running") === true
-  );
+  return isProcessRunning(world, instance, "etcd");
 }
 
-/** Simulates etcd's quorum and counts snapshots. A member is a healthy voter while its agent responds and its etcd is running. */
+/** Simulates etcd's quorum and counts snapshots. A member whose agent is silent may vote, but cannot be queried. */
 export class SimulatedQuorum implements QuorumAccess {
   /** The number of healthy voters at the time of each snapshot. */
   readonly snapshots: number[] = [];
@@ -124,20 +137,28 @@ export class SimulatedQuorum implements QuorumAccess {
   constructor(private readonly director: SimulatedDirector) {}
 
   async observeQuorum(deployment: string, group: string): Promise<GroupQuorum> {
-    const voters = this.director
-      .deployment(deployment)
-      .instances.filter((instance) => instance.group === group)
-      .map((instance) => ({
-        instance: { group, id: instance.id },
-        isHealthy: hasEtcdVote(this.director.world, instance),
-      }));
-    this.fewestVotes = Math.min(this.fewestVotes, voters.filter(({ isHealthy }) => isHealthy).length);
+    const { world } = this.director;
+    const members = this.director.deployment(deployment).instances.filter((instance) => instance.group === group);
+    const voting = members.filter((member) => hasEtcdVote(world, member));
+    const answering = voting.filter((member) => isAgentResponsive(world, member));
+    const unseen = members.filter((member) => !isAgentResponsive(world, member));
+    const needed = majorityOf(members.length);
+    this.fewestVotes = Math.min(this.fewestVotes, voting.length);
+    const hasQuorum = answering.length >= needed;
+    if (!hasQuorum && (answering.length > 0 ? voting.length : unseen.length) >= needed)
+      return { kind: "unknown", why: "too few members respond to confirm a quorum" };
+    const voters = members.map((member) => ({
+      instance: { group, id: member.id },
+      isHealthy: hasQuorum && answering.includes(member),
+    }));
     return { kind: "known", voters, leader: voters[0]?.instance, hasVerifiedSnapshot: this.snapshots.length > 0 };
   }
 
   async takeSnapshot(deployment: string, group: string): Promise<SnapshotOutcome> {
     const quorum = await this.observeQuorum(deployment, group);
-    this.snapshots.push(quorum.kind === "known" ? quorum.voters.filter(({ isHealthy }) => isHealthy).length : 0);
+    const votes = quorum.kind === "known" ? quorum.voters.filter(({ isHealthy }) => isHealthy).length : 0;
+    if (votes === 0) return { kind: "not-kept", message: "no healthy member is available to take it from" };
+    this.snapshots.push(votes);
     return { kind: "kept" };
   }
 }

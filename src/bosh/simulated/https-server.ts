@@ -25,7 +25,7 @@ export interface DirectorServerOptions {
   /** 0 for any free port. */
   readonly port: number;
   /** Called before each request is handled. Use it to advance virtual time when nothing else does. */
-  readonly beforeAnswer?: () => void;
+  readonly beforeAnswer?: (url: string) => void | Promise<void>;
   /** Returns the fault to inject into a request, if any. Called once per request. */
   readonly faultFor?: (method: string, url: string) => TransportFault | undefined;
 }
@@ -74,7 +74,7 @@ export async function serveDirector(
     incoming.on("data", (chunk: Buffer) => chunks.push(chunk));
     incoming.on("end", () => {
       const body = Buffer.concat(chunks).toString("utf8");
-      respond({ ...options, director, issuer, requests }, incoming, body, outgoing);
+      void respond({ ...options, director, issuer, requests }, incoming, body, outgoing);
     });
   });
   const host = "127.0.0.1";
@@ -95,11 +95,16 @@ function closeServer(server: Server): Promise<void> {
   });
 }
 
-function respond(state: ServerState, incoming: IncomingMessage, body: string, outgoing: ServerResponse): void {
+async function respond(
+  state: ServerState,
+  incoming: IncomingMessage,
+  body: string,
+  outgoing: ServerResponse,
+): Promise<void> {
   const { method = "GET", url = "/" } = incoming;
   const contentType = typeOf(incoming.headers);
   const note = (status: number | undefined) => state.requests.push({ method, url, contentType, body, status });
-  state.beforeAnswer?.();
+  await state.beforeAnswer?.(url);
   const fault = state.faultFor?.(method, url);
   const isAnswered = fault === undefined || fault.kind === "absolute-location" || fault.isProcessed;
   const answer = isAnswered ? handleRequest(state, { method, url, headers: incoming.headers, body }) : undefined;

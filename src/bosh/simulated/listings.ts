@@ -69,7 +69,7 @@ function fullRow(context: DeploymentContext, instance: SimulatedInstance): objec
     state: instance.state,
     // An errand has no stored spec until it has run.
     vm_type: instance.lifecycle === "errand" && vm === undefined ? null : instance.vmType,
-    vitals: responsiveVm === undefined ? null : vitals(context, responsiveVm, isDiskMounted),
+    vitals: responsiveVm === undefined ? null : vitals(context, responsiveVm, isDiskMounted, instance),
     processes:
       responsiveVm?.hasStarted === true
         ? responsiveVm.processes.map((process) => processRow(context, responsiveVm, process))
@@ -89,11 +89,16 @@ function stemcellRow({ deployment }: DeploymentContext, instance: SimulatedInsta
 }
 
 /** Returns a VM's vitals. All values except the uptime must be strings, or the bosh CLI fails to parse the whole listing. */
-function vitals(context: DeploymentContext, vm: SimulatedVm, hasDisk: boolean): object {
+function vitals(
+  context: DeploymentContext,
+  vm: SimulatedVm,
+  hasDisk: boolean,
+  { hindered }: SimulatedInstance,
+): object {
   const disk = {
     system: { inode_percent: "30", percent: "45" },
     ephemeral: { inode_percent: "2", percent: "8" },
-    ...(hasDisk ? { persistent: { inode_percent: "1", percent: "4" } } : {}),
+    ...(hasDisk ? { persistent: { inode_percent: "1", percent: hindered?.by === "full-disk" ? "100" : "4" } } : {}),
   };
   return {
     cpu: { sys: "0.3", user: "1.1", wait: "0.0" },

@@ -1,6 +1,7 @@
 // The routes of the director's HTTP API that the `bosh` CLI uses, independent of any transport. The real director's quirks are kept:
 // a wrong Content-Type returns 404, cancelling uses the singular /task, byte ranges are honoured, and lock fields are strings.
 // Source: cloudfoundry/bosh director lib/bosh/director/api/controllers/*.rb.
+import { isoTimeText } from "../../core/duration";
 import type { ResolutionsById } from "./cloud-check";
 import { configRoutes } from "./config-routes";
 import { releaseRows, stemcellRows } from "./inventory";
@@ -35,6 +36,8 @@ import { taskRoutes } from "./task-routes";
 import { hasFeature } from "./versions";
 
 const yamlRoute: typeof route = (...parts) => ({ ...route(...parts), contentType: "text/yaml" });
+
+const dayMs = 86_400_000;
 
 const eventFields = ["task", "deployment", "instance", "user", "action", "object_type", "object_name"];
 
@@ -139,6 +142,11 @@ const routes: readonly Route[] = [
     const { resurrection_paused: isPaused } = parseBody(body) as { readonly resurrection_paused?: boolean };
     director.isResurrectionOn = isPaused !== true;
     return plainResponse(200, "");
+  }),
+  route("GET", "/director/certificate_expiry", "read", ({ director: { clock, world } }) => {
+    const expiresMs = world.busCaExpiresMs ?? clock.nowMs() + 365 * dayMs;
+    const daysLeft = Math.floor((expiresMs - clock.nowMs()) / dayMs);
+    return jsonResponse([{ certificate_path: "nats.tls.ca", expiry: isoTimeText(expiresMs), days_left: daysLeft }]);
   }),
   route("GET", "/events", "list-as-team-reader", listEvents),
   route("GET", "/events/:", "admin", ({ director, parts: [id = ""] }) => {

@@ -39,7 +39,14 @@ export function* stopJobs(context: DirectorContext, instance: SimulatedInstance)
 }
 
 function record({ tasks, world }: DirectorContext, kind: InstanceOperation["kind"], instance: SimulatedInstance): void {
-  if (tasks.atWork !== undefined) world.operations.push({ kind, instance, task: tasks.atWork });
+  if (tasks.atWork === undefined) return;
+  const operation = { kind, instance, task: tasks.atWork };
+  world.onOperation?.(operation);
+  world.operations.push(operation);
+}
+
+function isBusCaExpired({ world, clock }: DirectorContext): boolean {
+  return clock.nowMs() > (world.busCaExpiresMs ?? Number.POSITIVE_INFINITY);
 }
 
 function cpiError(method: string, message: string): TaskError {
@@ -128,6 +135,11 @@ function* createVm(context: DeploymentContext, instance: SimulatedInstance): Wor
       `Unknown CPI error 'Unknown' with message 'no host in zone ${instance.zone}' in 'create_vm' CPI method`,
     );
   }
+  // The director deletes a new VM whose agent never connects.
+  if (context.world.isBusDown === true || isBusCaExpired(context)) {
+    yield context.timings.agentWaitMs;
+    throw new TaskError(450002, `Timed out pinging VM for '${nameOf(instance)}' after 600 seconds`);
+  }
   const deployment = context.deployment.name.replaceAll("_", "-");
   const cid = `${instance.group}_${deployment}_${seededHex(context.vmNames, 12)}`;
   const agentId = seededUuid(context.prng.fork(`agent-${cid}`));
@@ -177,10 +189,14 @@ export function* rebootVm(context: DirectorContext, instance: SimulatedInstance)
     throw new HandlerError("Agent still unresponsive after reboot");
   }
   vm.isPoweredOn = true;
-  vm.isAgentAlive = true;
+  vm.isAgentAlive = vm.isAgentBroken !== true && !isBusCaExpired(context);
   vm.isStateless = false;
   // The agent remembers across a reboot that its jobs were stopped.
   settleProcesses(instance, vm);
+  context.vmHooks.rebooted?.(instance);
+  if (isAgentResponsive(context.world, instance)) return;
+  yield context.timings.agentWaitMs;
+  throw new HandlerError("Agent still unresponsive after reboot");
 }
 
 export function agentTimeout(instance: SimulatedInstance, method: string): TaskError {

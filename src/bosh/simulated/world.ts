@@ -23,6 +23,8 @@ export interface SimulatedVm {
   isPoweredOn: boolean;
   /** False if the agent hangs or is unreachable although the VM is running. */
   isAgentAlive: boolean;
+  /** True if a reboot does not bring the agent back, as with a damaged root disk. */
+  isAgentBroken?: boolean;
   /** True if the agent responds to pings but not to state requests. */
   isStateless?: boolean;
   readonly processes: SimulatedProcess[];
@@ -87,6 +89,8 @@ export interface SimulatedInstance {
   deployed?: ManifestVersion | undefined;
   /** While set, the CPI cannot create its VM, or its pre-start script fails. */
   failsAt?: "create-vm" | "pre-start" | undefined;
+  /** A process that fails on any VM, until a person removes the cause. */
+  hindered?: { readonly process: string; readonly by: "full-disk" | "expired-certificate" | "lost-quorum" } | undefined;
   /** The number of times its post-deploy scripts have run. */
   postDeployRuns?: number;
 }
@@ -122,6 +126,12 @@ export interface SimulatedDeployment {
 export interface SimulatedWorld {
   readonly deployments: SimulatedDeployment[];
   readonly zonesDown: Set<string>;
+  /** True while the message bus (NATS) is down. No agent responds, and all jobs keep running. */
+  isBusDown?: boolean;
+  /** When the CA of the message bus expires. Connected agents stay connected after that, but no agent connects again. */
+  busCaExpiresMs?: number | undefined;
+  /** Called before an operation takes effect. */
+  onOperation?: (operation: InstanceOperation) => void;
   /** Returns the host key that the instance's agent reports, or undefined if it reports none. */
   hostPublicKeyOf: (instance: SimulatedInstance) => string | undefined;
   /** False if no ssh server listens at the VMs' addresses. The VMs then have no host key, and their agents refuse ssh access. */
@@ -133,10 +143,22 @@ export interface SimulatedWorld {
 }
 
 export function isAgentResponsive(world: SimulatedWorld, instance: SimulatedInstance): boolean {
+  return world.isBusDown !== true && instance.vm?.isAgentAlive === true && isVmOn(world, instance);
+}
+
+/** Checks whether a process runs, whatever its agent does. */
+export function isProcessRunning(world: SimulatedWorld, instance: SimulatedInstance, name: string): boolean {
+  return (
+    isVmOn(world, instance) &&
+    instance.vm?.processes.some((own) => own.name === name && own.state === "running") === true
+  );
+}
+
+export function isVmOn(world: SimulatedWorld, instance: SimulatedInstance): boolean {
   const { vm } = instance;
   // Fast path: a drill calls this for every VM every simulated second, and usually no zone is down.
   const isZoneDown = world.zonesDown.size > 0 && world.zonesDown.has(instance.zone);
-  return !isZoneDown && vm?.existsInIaas === true && vm.isPoweredOn && vm.isAgentAlive;
+  return !isZoneDown && vm?.existsInIaas === true && vm.isPoweredOn;
 }
 
 /** Checks whether the agent responds to the state requests that listings and scans send. */
@@ -145,8 +167,11 @@ export function doesAgentReportState(world: SimulatedWorld, instance: SimulatedI
 }
 
 /** Checks whether monit is able to start the process on this instance. */
-export function canProcessRun({ disks }: SimulatedInstance, { name, hasJobDirectory }: SimulatedProcess): boolean {
-  return hasJobDirectory && !disks.some(({ emptiedProcess }) => emptiedProcess === name);
+export function canProcessRun(
+  { disks, hindered }: SimulatedInstance,
+  { name, hasJobDirectory }: SimulatedProcess,
+): boolean {
+  return hasJobDirectory && hindered?.process !== name && !disks.some(({ emptiedProcess }) => emptiedProcess === name);
 }
 
 export function stemcellVersionOf(deployment: SimulatedDeployment, instance: SimulatedInstance): string | undefined {

@@ -2,12 +2,12 @@
 // even in a task that finishes as "done".
 
 import { countText } from "../../core/count";
-import { fromTask, type Locked, type StepAccess, type StepEnd, type UntouchedInstance } from "../carry-out";
+import { fromTask, type Locked, type StepAccess, type StepEnd } from "../carry-out";
 import { instanceName } from "../deployment";
 import { estimateRecoveryMs } from "../estimate";
 import type { MaxInFlight } from "../max-in-flight";
 import type { ProblemTarget } from "../resolution";
-import { assignResolutions, type ChosenResolution, type UnresolvedTarget } from "../resolution";
+import { assignResolutions, type ChosenResolution } from "../resolution";
 import type { TaskOutcome } from "../task";
 import type { DeploymentStep } from "./step-kind";
 
@@ -15,23 +15,22 @@ import type { DeploymentStep } from "./step-kind";
 export const resolutionsStage = "Applying problem resolutions";
 
 export async function runCloudCheckStep(
-  { deployment, targets, oneOfGroups, maxInFlight }: ResolveProblemsStep,
+  { deployment, targets, maxInFlight }: ResolveProblemsStep,
   { director, onProgress, onNews }: StepAccess,
 ): Promise<StepEnd> {
   const scan = await director.scanProblems(deployment, onProgress);
-  if (scan.kind === "not-scanned") {
-    const { outcome } = scan;
-    if (outcome.kind === "locked") return outcome;
-    return refused(`the scan for problems failed (task ${outcome.task.id}): ${outcome.message}`);
-  }
+  if (scan.kind === "not-scanned") return scanFailure(scan.outcome);
   const placements = await director.observePlacements(deployment);
-  const { answers, unanswered, given } = assignResolutions(scan.problems, targets, oneOfGroups, placements);
+  const { answers, unanswered, given } = assignResolutions(scan.problems, targets, placements);
   const notOffered = unanswered
     .filter(({ why }) => why === "not-offered")
     .map(({ instance }) => instanceName(instance));
   if (notOffered.length > 0)
     return refused(`the director offers no safe resolution for ${notOffered.join(", ")}; no resolutions were applied`);
-  const left = unanswered.map(toUntouched);
+  const left = unanswered.map(({ instance }) => ({
+    instance,
+    why: "the director's scan found no problem to resolve on this instance",
+  }));
   if (given.length === 0)
     return { kind: "done", note: "the scan found no problems to resolve; nothing was changed", untouched: left };
   onNews?.(renderResolutions(given, maxInFlight));
@@ -43,6 +42,11 @@ export async function runCloudCheckStep(
   });
   if (skipped.length < given.length) return { ...fromTask(outcome), untouched: [...left, ...skipped] };
   return refused([...new Set(skipped.map(({ why }) => why))].join("; "));
+}
+
+export function scanFailure(outcome: Exclude<TaskOutcome, { kind: "done" }>): StepEnd {
+  if (outcome.kind === "locked") return outcome;
+  return refused(`the scan for problems failed (task ${outcome.task.id}): ${outcome.message}`);
 }
 
 function refused(message: string): StepEnd {
@@ -59,13 +63,6 @@ function renderResolutions(given: readonly ChosenResolution[], maxInFlight: MaxI
   const minutes = Math.ceil(estimateRecoveryMs(expected, maxInFlight) / 60_000);
   const problems = countText(given.length, "problem", "problems");
   return `resolving ${problems} (${rebooted} by reboot); expected to take about ${countText(minutes, "minute", "minutes")}`;
-}
-
-function toUntouched({ instance, why }: UnresolvedTarget): UntouchedInstance {
-  return {
-    instance,
-    why: why === "one-of-group" ? undefined : "the director's scan found no problem to resolve on this instance",
-  };
 }
 
 /**
@@ -91,8 +88,6 @@ function errorOf(message: string, problemId: number): string {
 export interface ResolveProblemsStep extends DeploymentStep<"resolveProblems"> {
   /** Sorted by instance. */
   readonly targets: readonly ProblemTarget[];
-  /** In each of these groups, the step resolves the problems of at most one instance, even if the scan finds more. */
-  readonly oneOfGroups: readonly string[];
   /** Only used to estimate the duration. Default: one VM at a time. */
   readonly maxInFlight?: MaxInFlight;
 }

@@ -7,6 +7,7 @@ export { recreateInstance } from "./recreate-instance";
 export { resolveProblems } from "./resolve-problems";
 export { restartProcess } from "./restart-process";
 export { pauseResurrection, resumeResurrection, undoPause } from "./resurrection-pause";
+export { scanProblems } from "./scan-problems";
 export { startInstance } from "./start-instance";
 export { takeEtcdSnapshot } from "./take-etcd-snapshot";
 export { waitForInstance } from "./wait-for-instance";

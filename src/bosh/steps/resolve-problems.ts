@@ -3,7 +3,7 @@
 
 import { countText } from "../../core/count";
 import { instanceName } from "../deployment";
-import { estimateRecoveryMs, rebootMs } from "../estimate";
+import { estimateRecoveryMs } from "../estimate";
 import type { ProblemTarget } from "../resolution";
 import type { ResolveProblemsStep } from "./cloud-check";
 import { resolutionsStage, runCloudCheckStep } from "./cloud-check";
@@ -23,31 +23,23 @@ export const resolveProblems: BoshStepKind<ResolveProblemsStep> = {
   disturbs: ({ targets }) => targets.flatMap(({ instance }) => stopsVm(instance)),
   remedy: {
     instances: ({ targets }) => targets.map(({ instance }) => instance),
-    harm: ({ targets }) =>
-      Math.max(
-        harm.reattach,
-        ...targets.map((target) => knownResolutions[expectedResolution(target)]?.harm ?? harm.recreate),
-      ),
+    harm: ({ targets }) => Math.max(harm.reattach, ...targets.map((target) => meaningOf(target).harm)),
     noun: () => "a cloud check",
-    order: ([{ targets }]) =>
-      knownResolutions[expectedResolution(targets[0])]?.order ?? "resolve its problems with a cloud check",
+    order: ([{ targets }]) => meaningOf(targets[0]).order,
     escalationCondition: ({ targets }) =>
       expectedResolution(targets[0]) === "reboot_vm" ? "if it stays unresponsive" : "if that does not help",
   },
   estimateMs: ({ targets, maxInFlight }) => {
-    const resolutions = targets
-      .filter(({ isSuspected }) => isSuspected !== true)
-      .map((target) => ({ group: target.instance.group, isReboot: expectedResolution(target) === "reboot_vm" }));
+    const resolutions = targets.map((target) => ({
+      group: target.instance.group,
+      isReboot: expectedResolution(target) === "reboot_vm",
+    }));
     return estimateRecoveryMs(resolutions, maxInFlight);
   },
-  estimateMore: ({ targets }) =>
-    targets.some(({ isSuspected }) => isSuspected)
-      ? `${Math.round(rebootMs / 1000)} s for each unresponsive VM that the scan finds`
-      : undefined,
   partsStage: resolutionsStage,
   describe: ({ targets }) =>
-    `run a cloud check to resolve ${describeTargets(targets)}; this runs post-deploy on every VM`,
-  variables: ({ targets }) => ({ answers: renderResolutions(targets) }),
+    `run a cloud check to resolve the problems on ${countText(targets.length, "instance")}; this runs post-deploy on every VM`,
+  variables: ({ targets }) => ({ answers: targets.map(renderResolutions) }),
   carryOut: runCloudCheckStep,
 };
 
@@ -56,27 +48,18 @@ function expectedResolution(target: ProblemTarget | undefined): string {
   return target?.preferences[0]?.names[0] ?? "";
 }
 
-function describeTargets(targets: readonly ProblemTarget[]): string {
-  const suspected = targets.filter(({ isSuspected }) => isSuspected).length;
-  const known = targets.length - suspected;
-  const found = `any problems found on ${known === 0 ? "" : "the other "}${countText(suspected, "instance", "instances")}`;
-  return [
-    ...(known > 0 ? [`the problems on ${countText(known, "instance", "instances")}`] : []),
-    ...(suspected > 0 ? [found] : []),
-  ].join(" and ");
+function meaningOf(target: ProblemTarget | undefined): { readonly order: string; readonly harm: number } {
+  if (target?.preferences.every(({ type }) => type === "missing_vm"))
+    return { order: "create the VM", harm: harm.create };
+  return (
+    knownResolutions[expectedResolution(target)] ?? {
+      order: "resolve its problems with a cloud check",
+      harm: harm.recreate,
+    }
+  );
 }
 
-/** Returns one line for each instance with a known problem. Instances that may have a problem but were not scanned yet share a line. */
-function renderResolutions(targets: readonly ProblemTarget[]): readonly object[] {
-  const textOf = ({ preferences }: ProblemTarget) =>
-    preferences.map(({ type, names }) => `${type} -> ${names.join(" or ")}`).join("; ");
-  const known = targets.filter(({ isSuspected }) => isSuspected !== true);
-  const suspected = targets.filter(({ isSuspected }) => isSuspected);
-  return [
-    ...known.map((target) => ({ whose: instanceName(target.instance), text: textOf(target) })),
-    ...[...new Set(suspected.map(textOf))].map((text) => ({
-      whose: `problems found on ${known.length > 0 ? "the other " : ""}${countText(suspected.length, "instance", "instances")}`,
-      text,
-    })),
-  ];
+function renderResolutions({ instance, preferences }: ProblemTarget): object {
+  const text = preferences.map(({ type, names }) => `${type} -> ${names.join(" or ")}`).join("; ");
+  return { whose: instanceName(instance), text };
 }

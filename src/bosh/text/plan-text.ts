@@ -61,6 +61,8 @@ export function renderTaskEvent(event: TaskEvent, taskId: number): string | unde
     case "error":
       return `task ${taskId} failed: ${event.text}`;
     case "progress": {
+      // A cloud check goes through the problems that it was told to ignore, too.
+      if (event.task.endsWith(": Skip for now")) return undefined;
       const of = event.total > 1 ? ` (${event.index} of ${event.total})` : "";
       const status = event.status === undefined ? event.state : event.status;
       const error = event.error === undefined ? "" : `: ${event.error}`;

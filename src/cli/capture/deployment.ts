@@ -4,10 +4,12 @@ import { observeFoundation } from "../../bosh/converge/observe";
 import type { InstancePlacement } from "../../bosh/deployment";
 import type { DirectorAccess } from "../../bosh/director-access";
 import { isFoundation, quorumGroupsIn } from "../../bosh/plan/discover-foundation";
+import type { RecoveryCheck } from "../../control-plane/plan/recoverability";
 import { isRecoveryError } from "../../core/errors";
 import type { JsonObject } from "../../core/json";
 import { printable } from "../../core/printable";
 import { valueIn } from "../../nodes/observation";
+import { withBoshRecovery } from "../../runs/bosh-recovery";
 import { openDirector } from "../../runs/open/director";
 import { refuseFoundationOptions } from "../options/foundation";
 import { captureFoundation, type FoundationCaptureOptions } from "./foundation";
@@ -20,6 +22,8 @@ export interface CapturedDeployment {
   readonly isResurrectionOn: boolean | undefined;
   /** Notes to print for the operator. */
   readonly notes: readonly string[];
+  /** Adds the deployment's remedies to the check of its masters' etcd. */
+  checkRecovery(ofEtcd: RecoveryCheck | undefined): Promise<RecoveryCheck>;
 }
 
 /** Groups of a deployment that is a part of a Cloud Foundry, such as an isolation segment. It gets no availability rules. */
@@ -32,6 +36,7 @@ export async function captureDeployment(
 ): Promise<CapturedDeployment> {
   const { masters } = options;
   const director = openDirector({});
+  const checkRecovery = (ofEtcd: RecoveryCheck | undefined) => withBoshRecovery(ofEtcd, { deployment, director: {} });
   const placements = await director.observePlacements(deployment);
   const groups = placements.map(({ instance }) => instance.group);
   const hasMasters = masters !== undefined || groups.includes("master");
@@ -44,7 +49,13 @@ export async function captureDeployment(
       "quorate:deployment": deployment,
       "quorate:masters": masters ?? "master",
     };
-    return { isCloudFoundry: false, isResurrectionOn: valueIn(await director.isResurrectionOn()), settings, notes: [] };
+    return {
+      isCloudFoundry: false,
+      isResurrectionOn: valueIn(await director.isResurrectionOn()),
+      settings,
+      notes: [],
+      checkRecovery,
+    };
   }
   const { layout, isResurrectionOn } = observation;
   const foundation = hasRules ? await captureFoundation(deployment, observation, options) : undefined;
@@ -65,7 +76,13 @@ export async function captureDeployment(
     ),
     ...(foundation?.notes ?? []),
   ];
-  return { isCloudFoundry: true, isResurrectionOn, settings, notes: notes.map((line) => printable(line)) };
+  return {
+    isCloudFoundry: true,
+    isResurrectionOn,
+    settings,
+    notes: notes.map((line) => printable(line)),
+    checkRecovery,
+  };
 }
 
 /** Observes the deployment. Queries the agents, which is slow in an outage, only if neither the manifest nor its name identifies a group. */

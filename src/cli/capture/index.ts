@@ -148,7 +148,8 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   const health = captureByHealth(seen, options.ifBroken);
   const isVerified = Object.keys(health.unverified).length === 0;
   if (!isVerified && options.etcd) refuseLeftOutMembers(seen, options.consents);
-  const recovery = options.etcd && seen.etcd.kind === "seen" ? checkDiscoveredRecovery(seen) : undefined;
+  const ofEtcd = options.etcd && seen.etcd.kind === "seen" ? checkDiscoveredRecovery(seen) : undefined;
+  const recovery = (await deployment?.checkRecovery(ofEtcd)) ?? ofEtcd;
   const found = { ...settingsOf(options, seen, health), ...deployment?.settings };
   const protection = await captureProtection(
     isVerified ? options : { ...options, files: false },

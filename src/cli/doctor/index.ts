@@ -115,7 +115,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   const lines = [
     ...renderResultBody(result, screen),
     ...(result.details?.recoverability === "recoverable"
-      ? ["No obstacle to a repair or a restore of etcd was found.\n"]
+      ? [`No obstacle to a repair${observations.length > 0 ? " or a restore of etcd" : ""} was found.\n`]
       : []),
     ...howToRestore(offers, quorate, nodes).map(printable),
     ...(offers.length > 0 ? [] : howToDeclare(declarable, audience.isHandWritten === true)),
@@ -140,8 +140,8 @@ export async function diagnose(
   const clusters = await examineClusters(examined, wish, sign);
   const observations = clusters.flatMap((cluster) => cluster.observations);
   const causes = clusters.flatMap((cluster) => cluster.causes);
-  const recovery = preflight?.checkRecoveryOf(clusters);
-  const { obstacles = [], unchecked = [] } = recovery ?? {};
+  const recovery = await preflight?.checkRecoveryOf(clusters, deployment);
+  const { obstacles = [], unchecked = [], notes: consents = [] } = recovery ?? {};
   const seen = await checkDeployment(deployment, nodes, observations, causes);
   const stored = await Promise.all(backupObservers.map((observe) => observe(observations, Date.now())));
   const found = [
@@ -149,6 +149,7 @@ export async function diagnose(
     ...obstacles,
     ...clusters.flatMap((cluster) => preflight?.newRisks(cluster) ?? []),
     ...unchecked,
+    ...consents,
     ...(seen?.findings ?? []),
     ...stored.flatMap(({ notes }) => notes),
   ];

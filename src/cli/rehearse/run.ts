@@ -20,8 +20,9 @@ import { reportOfRehearsal } from "../../reports/text/rehearsal-report";
 import { exitCodes } from "../../reports/text/verdict";
 import { withWorkers } from "../../runs/rehearsal-workers";
 import { findDrills } from "../../simulator/drill";
+import { exploreDirectorEpisodes } from "../../simulator/episode/director/play";
 import { exploreEpisodes } from "../../simulator/episode/explore";
-import { describeEpisode, describeEpisodes } from "../../simulator/episode/summary";
+import { describeDirectorEpisodes, describeEpisode, describeEpisodes } from "../../simulator/episode/summary";
 import { describeDirectorExploration, exploreDirectors } from "../../simulator/rehearsal/director/exploration";
 import { describeExploration, explore } from "../../simulator/rehearsal/explore";
 import type { NodeRehearsal } from "../../simulator/rehearsal/node-rehearsal";
@@ -113,10 +114,11 @@ export async function exploreRuns(context: CommandContext, options: RehearseOpti
   const rehearsals = await explore({ seed, runs, onRun: progress("run") });
   const deployments = await exploreDirectors({ seed, runs, onRun: progress("deployment") });
   const episodes = await exploreEpisodes({ seed, runs: episodeCount, onRun: progress("episode") });
+  const ofBosh = await exploreDirectorEpisodes({ seed, runs: episodeCount, onRun: progress("BOSH episode") });
   const failed = [
     ...rehearsals.failures.map(({ scenario }) => scenario),
     ...deployments.failures.map(({ scenario }) => scenario),
-    ...episodes.failures.map(({ episode }) => episode),
+    ...[...episodes.failures, ...ofBosh.failures].map(({ episode }) => episode),
   ];
   if (options.save !== undefined) saveFailures(failed, options.save);
   const coverage = rehearsals.coverage.plus(episodes.coverage);
@@ -143,6 +145,10 @@ export async function exploreRuns(context: CommandContext, options: RehearseOpti
       withoutData: episodes.withoutData,
       failures: episodes.failures.map(({ episode, played }) => ({ episode, sequence: describeEpisode(played) })),
     },
+    boshEpisodes: {
+      runs: ofBosh.runs,
+      failures: ofBosh.failures.map(({ episode, played }) => ({ episode, sequence: describeEpisode(played) })),
+    },
   };
   const counts = [
     ...(runs > 0 ? [`--runs ${runs}`] : []),
@@ -153,6 +159,7 @@ export async function exploreRuns(context: CommandContext, options: RehearseOpti
     ...(runs > 0 ? describeExploration(rehearsals) : [`seed ${seed}`]),
     ...describeDirectorExploration(deployments),
     ...describeEpisodes(episodes),
+    ...describeDirectorEpisodes(ofBosh),
     ...coverage.describe(),
     failed.length === 0
       ? "no safety rule was violated"

@@ -32,6 +32,7 @@ import { RestoreStage } from "./restore/stage";
 import { AgreedPlan, type Agreement } from "./scope/agreed-plan";
 import { reportIgnored } from "./scope/leave-alone";
 import { narrowReports, withOwnRecords } from "./scope/partial-plans";
+import { reportSetAside, withSetAsideNodes } from "./scope/set-aside";
 
 /** Everything that one plan depends on, as plain data. */
 export interface PlannerInput extends RestoreInput {
@@ -90,7 +91,10 @@ export class Planner {
     this.make({ ...this.inputFor(observations), controlPlane }),
   );
 
-  constructor(private readonly options: PlannerOptions) {
+  private readonly declared: ControlPlaneDeclaration;
+
+  constructor(private options: PlannerOptions) {
+    this.declared = options.controlPlane;
     this.memory = new ClusterMemory(options);
     this.agreed = new AgreedPlan(options.agreement, options.onUnshownSteps);
   }
@@ -104,6 +108,7 @@ export class Planner {
 
   /** Plans from the observations of the declared nodes and of the retired nodes that have `access`. */
   plan(seen: readonly NodeObservation[], progress: Progress = atStart): Plan {
+    this.options = { ...this.options, controlPlane: withSetAsideNodes(this.declared, seen) };
     const observed = this.options.declares === undefined ? seen : withOwnRecords(this.options.controlPlane, seen);
     this.progress = progress;
     this.memory.observe(observed, () => this.inputFor(observed));
@@ -123,6 +128,7 @@ export class Planner {
         applyApprovalRules,
         withWaitsInScope,
         reportIgnored,
+        reportSetAside,
         withNextActions,
         reconcileRemedies,
         this.wordAdvice,

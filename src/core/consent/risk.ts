@@ -25,6 +25,8 @@ interface RiskFacts extends RestoreRiskFacts {
     /** Set if the members are down because the declaration has restored or adopted this cluster. */
     readonly follows?: "restore" | "adoption" | undefined;
   };
+  "defeated-remedy": { readonly code: string; readonly vms: readonly string[] };
+  "failed-trial": { readonly tried: string; readonly vms: readonly string[] };
   "unexplained-stop": { readonly taskIds: readonly number[] };
   /** `known` lists the cluster IDs and revisions that etcd had reached. The live revision would change with every write. */
   "backup-of-older-data": { readonly clusterId: string; readonly known: readonly string[] };

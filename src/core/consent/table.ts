@@ -106,6 +106,21 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
       facts.members.length <= first.members.length + (first.joining?.length ?? 0) &&
       facts.members.every((member) => first.members.includes(member) || first.joining?.includes(member)),
   },
+  "defeated-remedy": {
+    meaning:
+      "A BOSH VM is rebooted or replaced, although the diagnosis says that this will not help. It is tried on one VM first.",
+    facts: "the cause and the VMs",
+    aliases: [],
+    remainsOf: ({ where, facts }, first) =>
+      first.kind === "defeated-remedy" && first.where === where && first.facts.code === facts.code,
+  },
+  "failed-trial": {
+    meaning: "A repair that did not help one BOSH VM is tried on the next.",
+    facts: "the instance that was not helped, and the waiting VMs",
+    aliases: [],
+    remainsOf: ({ where, facts }, first) =>
+      first.kind === "failed-trial" && first.where === where && first.facts.tried === facts.tried,
+  },
   "unexplained-stop": {
     meaning:
       "A BOSH instance that an unfinished task left stopped is started, although a later task may have been meant to keep it stopped.",

@@ -1,18 +1,22 @@
 // The resource quorate:index:BoshDeployment. Repairs the instances of one deployment, least disruptive remedy first. Problems are read
 // from the director, from monit on each instance and from etcd on the masters. Each problem is shown at its own property path.
 
+import { randomUUID } from "node:crypto";
 import { completedBoshSteps } from "../../bosh/attempt";
 import type { BoshDeploymentDeclaration, BoshObservation, BoshPlan } from "../../bosh/bosh-plan";
+import { failingProcesses } from "../../bosh/condition";
 import { observeBosh } from "../../bosh/converge/observe";
-import { convergeBosh } from "../../bosh/converge/round";
+import { type BoshConvergeOptions, convergeBosh } from "../../bosh/converge/round";
+import { instanceName } from "../../bosh/deployment";
 import { thisHolder } from "../../bosh/director/pause-holder";
 import { planBoshDeployment } from "../../bosh/plan/deployment";
 import { forecastEscalations } from "../../bosh/plan/escalation";
 import { renderBoshPlan, renderBoshStepLine, renderDeferred, renderOutlook } from "../../bosh/text/plan-text";
-import { type Audience, allWorded } from "../../core/advice";
+import { type Audience, advice, allWorded, quorate } from "../../core/advice";
 import { type RiskOutcome, withAcceptedIds } from "../../core/consent/ids";
 import { renderBlocker } from "../../core/finding-text";
 import type { JsonObject } from "../../core/json";
+import { knownFields } from "../../core/known-fields";
 import { diffProperties } from "../../core/property-diff";
 import type { OpenBosh } from "../../runs/open/bosh";
 import { boshEventEntry, boshPlanEntry, boshSeenEntry } from "../../runs/record/bosh";
@@ -23,6 +27,7 @@ import { boshReasons, instanceParts, statusOf, troublesOf, withTroubledNames } f
 import { unknownSentinel } from "../../wire/signatures";
 import { ConsentLog } from "../consent-log";
 import { failureReasons, isNew, type ResourceContext, type ResourceType, resourceType } from "../resource";
+import { type Handover, Masters } from "./masters";
 import { boshProgress } from "./progress";
 
 interface Observed {
@@ -36,8 +41,8 @@ interface Observed {
   readonly recorded: JsonObject;
 }
 
-export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
-  return resourceType<Observed>({
+export function boshDeploymentResource(openBosh: OpenBosh, masters = new Masters()): ResourceType {
+  const type = resourceType<Observed>({
     name: "BoshDeployment",
     schema: boshDeploymentSchema,
     diff: (recorded, news) => diffProperties(recorded, withTroubledNames(news, recorded)),
@@ -82,58 +87,95 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
     outputs: outputsOf,
     expectedOutputs: (inputs, observed) => ({
       ...outputsOf(inputs, observed),
-      ...(observed.plan.steps.length > 0 ? { repairs: unknownSentinel } : {}),
+      ...(observed.plan.steps.length + observed.plan.putOff.length > 0 ? { repairs: unknownSentinel } : {}),
     }),
     reasons: ({ plan }) => [...new Set(boshReasons(plan))],
 
-    async converge(inputs, context) {
-      const { recorded } = context;
-      const { declaration, access, outage } = declaredFor(inputs, context);
-      const opened = await openBosh(access);
-      await context.log("info", ...(await opened.removeLeftUsers()));
-      const record = context.openRecord(opened.clock);
-      const { onEvent, ...progress } = boshProgress(context);
-      const consentLog = new ConsentLog(context, record);
-      let hasStarted = false;
-      try {
-        const result = await convergeBosh({
-          ...opened.reach,
-          ...progress,
-          clock: opened.clock,
-          declaration,
-          planner: planBoshDeployment,
-          holder: thisHolder,
-          isCancelled: context.isCancelled,
-          onEvent: (event) => {
-            hasStarted ||= event.kind === "step-started";
-            record?.add(boshEventEntry(event));
-            if (event.kind === "planned") void consentLog.logAccepted(event.plan);
-            onEvent(event);
-          },
-        });
-        const { observation } = result;
-        const plan = wordedPlan(result.plan, context.audience);
-        await consentLog.logLastPlan(declaration.accept, risksOf(plan));
-        if (isNew(context)) await context.log("info", ...plan.notes.map(({ cause }) => cause));
-        const entry = boshPlanEntry(declaration.deployment, plan);
-        const outcome = repairOutcome({ ...result, plan }, entry);
-        record?.add({ ...entry, ...outcome });
-        const { reasons } = outcome;
-        const repairs = completedBoshSteps(result.attempts).map(renderBoshStepLine);
-        const done = {
-          ...recorded,
-          ...(repairs.length > 0 ? { repairs } : {}),
-          ...(reasons.length === 0 && outage !== undefined ? { recoveredOutage: outage } : {}),
-        };
-        const live = withTroubles(inputs, { declaration, observation, plan });
-        return { inputs: live, outputs: outputsOf(live, { plan, recorded: done }), reasons };
-      } catch (error) {
-        // The Pulumi engine treats a thrown error as "nothing was changed", so throw only if no step has started.
-        if (!hasStarted) throw error;
-        return { inputs, outputs: { ...recorded, ...inputs }, reasons: failureReasons(error) };
-      }
-    },
+    converge: (inputs, context) => repair(inputs, context),
   });
+
+  /** `earlier` is the part of this run that came before the repair of etcd. Nothing can be put off after that. */
+  async function repair(inputs: JsonObject, context: ResourceContext, earlier?: BoshConvergeOptions["earlier"]) {
+    const { recorded } = context;
+    const { declaration, access, outage } = declaredFor(inputs, context);
+    const opened = await openBosh(access);
+    await context.log("info", ...(await opened.removeLeftUsers()));
+    const record = context.openRecord(opened.clock);
+    const { onEvent, ...progress } = boshProgress(context);
+    const consentLog = new ConsentLog(context, record);
+    let hasChanged = false;
+    try {
+      const result = await convergeBosh({
+        ...opened.reach,
+        ...progress,
+        ...knownFields({ earlier }),
+        clock: opened.clock,
+        declaration,
+        planner: planBoshDeployment,
+        holder: thisHolder,
+        isCancelled: context.isCancelled,
+        onEvent: (event) => {
+          hasChanged ||= event.kind === "step-started";
+          record?.add(boshEventEntry(event));
+          if (event.kind === "planned") void consentLog.logAccepted(event.plan);
+          onEvent(event);
+        },
+      });
+      const { observation } = result;
+      const plan = wordedPlan(earlier === undefined ? result.plan : afterEtcd(result.plan), context.audience);
+      await consentLog.logLastPlan(declaration.accept, risksOf(plan));
+      if (isNew(context) && earlier === undefined) await context.log("info", ...plan.notes.map(({ cause }) => cause));
+      const entry = boshPlanEntry(declaration.deployment, plan);
+      const outcome = repairOutcome({ ...result, plan }, entry);
+      record?.add({ ...entry, ...outcome });
+      const { reasons } = outcome;
+      const handover = plan.putOff.length > 0 && reasons.length === 0 ? randomUUID() : undefined;
+      if (handover !== undefined) {
+        const finish = () =>
+          repair(inputs, context, result).catch((error) => ({ reasons: failureReasons(error), hasChanged: false }));
+        masters.handOver(declaration.deployment, { id: handover, brokenJobs: brokenJobsOf(plan), finish });
+      }
+      const later = handover === undefined ? [] : [`finish the repair after that of etcd (${handover})`];
+      const repairs = [...completedBoshSteps(result.attempts).map(renderBoshStepLine), ...later];
+      const done = {
+        ...recorded,
+        ...(repairs.length > 0 ? { repairs } : {}),
+        ...(result.isOutageOver && outage !== undefined ? { recoveredOutage: outage } : {}),
+      };
+      const live = withTroubles(inputs, { declaration, observation, plan });
+      const outputs = { ...outputsOf(live, { plan, recorded: done }), ...knownFields({ handover }) };
+      return { inputs: live, outputs, reasons, hasChanged };
+    } catch (error) {
+      // The Pulumi engine treats a thrown error as "nothing was changed", so throw only if no step has started.
+      if (!hasChanged) throw error;
+      return { inputs, outputs: { ...recorded, ...inputs }, reasons: failureReasons(error), hasChanged };
+    }
+  }
+
+  return {
+    ...type,
+    preview: (inputs, context) => type.preview(inputs, masters.withNodeNames(context)),
+    read: (inputs, context) => type.read(inputs, masters.withNodeNames(context)),
+    converge: (inputs, context) => type.converge(inputs, masters.withNodeNames(context)),
+  };
+}
+
+/** What still waits for etcd is refused. The ControlPlane has said why it could not repair etcd. */
+function afterEtcd(plan: BoshPlan): BoshPlan {
+  const nextStep = advice`follow the next step for etcd, then run ${quorate("up")} again`;
+  const refused = plan.putOff.map((blocker) =>
+    blocker.reason === "etcd-not-running" ? { ...blocker, nextStep } : blocker,
+  );
+  return { ...plan, blockers: [...plan.blockers, ...refused], putOff: [] };
+}
+
+function brokenJobsOf({ drifts }: BoshPlan): Handover["brokenJobs"] {
+  return new Map(
+    drifts.map(({ instance, condition }) => [
+      instanceName(instance),
+      failingProcesses(condition).flatMap(({ name, obstacle }) => (obstacle === undefined ? [] : [name])),
+    ]),
+  );
 }
 
 function declaredFor(inputs: JsonObject, { recorded, accept }: ResourceContext): ReturnType<typeof parseBosh> {

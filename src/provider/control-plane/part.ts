@@ -26,6 +26,7 @@ import { withoutRetired } from "../../control-plane/plan/propose/retirement";
 import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
 import { withRestore } from "../../control-plane/plan/restore/request";
 import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
+import { withSetAsideNodes } from "../../control-plane/plan/scope/set-aside";
 import { findingsOf } from "../../control-plane/text/findings";
 import { allWorded } from "../../core/advice";
 
@@ -205,7 +206,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     },
 
     liveInputs(inputs, { controlPlane, podNames, observations, plan }) {
-      const ignored = new IgnoredParts(controlPlane);
+      const ignored = new IgnoredParts(withSetAsideNodes(controlPlane, observations));
       const managed = observations.filter(({ node }) => !ignored.hasNode(node));
       const live = withFileDrift(liveInputs(part.toControlPlane(inputs), controlPlane, podNames, managed), plan);
       const etcd = plan.etcd !== undefined && isJsonObject(live.etcd) ? { etcd: liveEtcd(live.etcd, plan) } : {};

@@ -4,6 +4,7 @@ import { worded } from "../../core/advice";
 import { acceptedField } from "../../core/consent/ids";
 import { knownFields } from "../../core/known-fields";
 import { chooseNextStep, type Situation } from "../../core/next-step";
+import { uniqueBy } from "../../core/unique-by";
 import { outdatedField } from "../outdated";
 import { isStepFailure, oldestBackup, wholeDirector } from "../run-record";
 import { type ResultPart, type RunResult, runResult } from "../run-result";
@@ -185,10 +186,6 @@ function failuresOf({ type, name, entries }: ResourceRun): RunResult["messages"]
   const ofSteps = new Set(end?.failureFindings?.filter(isStepFailure).map(({ cause }) => cause));
   const failures = [...new Set(end?.failures)].filter((text) => !ofSteps.has(text));
   return failures.map((text) => ({ severity: "error", resource: `${type} ${name}`, text }));
-}
-
-function uniqueBy<T>(items: readonly T[], key: (item: T) => string): readonly T[] {
-  return [...new Map(items.map((item) => [key(item), item])).values()];
 }
 
 /** Returns the one-sentence summary of a stored run. */

@@ -50,7 +50,7 @@ export async function diagnoseBoshDeployment(
   let reading = `the instances of ${deployment}`;
   try {
     const { reach } = await openBoshFrom(openDirector)({ ...access, director });
-    const observation = await observeBosh(declaration, reach);
+    const observation = await observeBosh(declaration, { ...reach, quorum: undefined });
     const plan = planBoshDeployment(declaration, observation);
     const seen = boshSeenEntry(plan);
     const findings = findingsOf(deployment, observation, plan, (instance) => ailing.has(nameOf(instance)));
@@ -104,7 +104,8 @@ function findingsOf(
     ({ where }) => !reported.includes(where),
   );
   for (const { reason, where, message, nextStep } of plan.blockers)
-    if (reason !== "not-observed") findings.push({ kind: reason, severity: "note", where, cause: message, nextStep });
+    if (reason !== "not-observed" && !plan.causes?.some(({ code }) => code === reason))
+      findings.push({ kind: reason, severity: "note", where, cause: message, nextStep });
   if (notListed !== undefined)
     findings.push({
       kind: "agents-not-asked",

@@ -7,6 +7,7 @@ import { withoutResetEffects } from "../../control-plane/plan/machines/reset-nod
 import type { RecoveryCheck } from "../../control-plane/plan/recoverability";
 import type { Finding } from "../../core/finding";
 import type { ExaminedCluster } from "./clusters";
+import type { NamedDeployment } from "./deployment";
 
 /** The salt is discarded after the run, so the digests in a bundle cannot be used to test a guessed key. */
 export function preflightSections(): ObserveOptions {
@@ -22,8 +23,18 @@ export function newRisks({ observations, causes, manifestDirectory }: ExaminedCl
   return withoutResetEffects(risks, observations);
 }
 
+export async function checkRecoveryOf(
+  clusters: readonly ExaminedCluster[],
+  deployment: NamedDeployment | undefined,
+): Promise<RecoveryCheck | undefined> {
+  const check = checkClusters(clusters);
+  if (deployment === undefined) return check;
+  const { withBoshRecovery } = require("../bosh-recovery") as typeof import("../bosh-recovery");
+  return withBoshRecovery(check, deployment);
+}
+
 /** Returns undefined if there are no nodes, as in a Cloud Foundry. */
-export function checkRecoveryOf(clusters: readonly ExaminedCluster[]): RecoveryCheck | undefined {
+function checkClusters(clusters: readonly ExaminedCluster[]): RecoveryCheck | undefined {
   // A stack may also declare pods on nodes outside its control plane, such as load balancers.
   const withEtcd = clusters.filter(({ hasEtcd }) => hasEtcd);
   const checks = (withEtcd.length > 0 ? withEtcd : clusters).map((cluster) => cluster.checkRecovery());

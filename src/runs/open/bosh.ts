@@ -4,7 +4,8 @@
 import { join } from "node:path";
 import { systemClock } from "../../adapters/system-clock";
 import { openQuorum } from "../../bosh/converge/quorum";
-import { etcdMembersViaShells } from "../../bosh/director/etcd-members";
+import { openNodesByShells } from "../../bosh/director/bosh-nodes";
+import { etcdMembersViaShells, nodesOf } from "../../bosh/director/etcd-members";
 import { openInstances } from "../../bosh/director/instance-access";
 import {
   gatewayFromVariables,
@@ -16,7 +17,11 @@ import { isHolderAlive } from "../../bosh/director/pause-holder";
 import { ShellRecords } from "../../bosh/director/shell-records";
 import type { BoshClients } from "../../bosh/director-access";
 import type { DirectorInput } from "../../bosh/director-declaration";
+import { discoverControlPlane } from "../../control-plane/converge/discover";
+import { observeSkippingHashes } from "../../control-plane/converge/round";
+import { controlPlaneSchema } from "../../control-plane/declaration";
 import type { Clock } from "../../core/clock";
+import { inputError } from "../../core/errors";
 import { localStateDirectory } from "../../core/state-directory";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { OpenDirector } from "./director";
@@ -59,12 +64,29 @@ export function openBoshFrom(openDirector: OpenDirector, clock: Clock = systemCl
       gateway: gatewayFromVariables(process.env),
     };
     const snapshots = snapshotDirectory ?? join(localStateDirectory(), "snapshots", deployment);
-    const quorum = openQuorum({ etcds, open: etcdMembersViaShells(shells, snapshots) });
+    const quorum = openQuorum({
+      etcds,
+      discover: discoverEtcdViaShells(shells),
+      open: etcdMembersViaShells(shells, snapshots),
+    });
     return {
       reach: { director, instances: openInstances(shells), quorum, isHolderAlive },
       clock,
       leftUsers: () => leftoverShellUsers(shells),
       removeLeftUsers: () => removeLeftoverShellUsers(shells),
     };
+  };
+}
+
+/** Returns a function that derives a group's etcd declaration from its instances, as `quorate init` does. */
+function discoverEtcdViaShells(shells: ShellOptions) {
+  return async (deployment: string, group: string, ids: readonly string[]): Promise<EtcdDeclaration> => {
+    const nodes = controlPlaneSchema.parse({ nodes: nodesOf(deployment, group, ids) });
+    const { controlPlane, etcd } = await discoverControlPlane(nodes, async (declared, wish) => {
+      const access = openNodesByShells(declared, async () => shells);
+      return observeSkippingHashes(declared, access, wish).finally(() => access.close());
+    });
+    if (etcd.kind === "seen" && controlPlane.etcd !== undefined) return controlPlane.etcd;
+    throw inputError(etcd.kind === "unclear" ? etcd.reason : "etcd was not found on the instances");
   };
 }

@@ -2,13 +2,12 @@
 // They contain every step, and the state of the instances as reported by the director and the agents.
 
 import { attemptOf, findUntouched } from "../../bosh/attempt";
-import { boshReasons as explanations } from "../../bosh/blocker-reasons";
-import type { BoshPlan } from "../../bosh/bosh-plan";
+import type { BoshCause, BoshPlan } from "../../bosh/bosh-plan";
 import { type DiagnosedInstance, type InstanceCondition, isOnlyEtcdFailing } from "../../bosh/condition";
 import type { BoshConvergeEvent } from "../../bosh/converge/round";
 import { instanceName } from "../../bosh/deployment";
+import { causeAdvice } from "../../bosh/plan/causes";
 import { describeCondition } from "../../bosh/plan/diagnosis";
-import { findOutages, type Outage } from "../../bosh/plan/outage";
 import { type BoshStep, changedInstances, kindOf } from "../../bosh/step";
 import { renderBoshStepLine } from "../../bosh/text/plan-text";
 import { boshCommandLines, renderBoshStep } from "../../bosh/text/step-command";
@@ -37,19 +36,13 @@ const conditionHealth: Readonly<Record<InstanceCondition["kind"], ReportHealth>>
 
 /** Returns the entry with the findings, blockers and planned steps. */
 export function boshPlanEntry(deployment: string, plan: BoshPlan) {
-  const outages = findOutages(plan.diagnoses);
-  const explained = new Set(outages.flatMap(({ silent }) => silent));
+  const { causes = [] } = plan;
+  const explained = new Set(causes.flatMap(({ explains }) => explains));
   const faults = plan.drifts
     .filter((drift) => !explained.has(drift))
-    .map((drift): Finding => {
-      const symptom = describeCondition(drift.condition);
-      if (drift.fullDisks.length > 0) return fullDiskFinding(drift, "fault", [symptom]);
-      return fault(drift.condition.kind, instanceName(drift.instance), symptom);
-    });
-  const warnings = plan.diagnoses
-    .filter((diagnosed) => diagnosed.fullDisks.length > 0 && !plan.drifts.includes(diagnosed))
-    .map((diagnosed) => fullDiskFinding(diagnosed, "note", []));
-  const putOff = plan.putOff.map(({ where, message, nextStep }): Finding => {
+    .map(({ instance, condition }) => fault(condition.kind, instanceName(instance), describeCondition(condition)));
+  const putOff = plan.putOff.map(({ reason, where, message, nextStep }): Finding => {
+    if (reason === "etcd-not-running") return note("etcd-process-failing", deployment, `deferred: ${message}`);
     return note("repair-postponed", where, `deferred: ${message}`, { nextStep });
   });
   const deferredRisks = openRisks({ blockers: plan.putOff });
@@ -57,13 +50,7 @@ export function boshPlanEntry(deployment: string, plan: BoshPlan) {
     blockers: plan.blockers,
     reasons: boshReasons(plan),
     unresolved: boshUnresolved(plan),
-    findings: [
-      ...outages.map((outage) => outageFinding(deployment, outage)),
-      ...faults,
-      ...warnings,
-      ...putOff,
-      ...plan.notes,
-    ],
+    findings: [...causes.map((cause) => causeFinding(cause, plan)), ...faults, ...putOff, ...plan.notes],
     plan: plan.steps.map((step) => {
       const command = boshCommandLines(step).join("\n");
       const subject = "process" in step ? step.process : step.deployment;
@@ -81,38 +68,21 @@ export function boshPlanEntry(deployment: string, plan: BoshPlan) {
   return { ...entry, ...(deferredRisks.length > 0 && { deferredRisks }) };
 }
 
-function outageFinding(deployment: string, { zone, silent }: Outage): Finding {
-  const code = zone === undefined ? "agents-silent" : "zone-down";
-  const { act, avoid } = explanations[code];
+/** A full disk under running jobs is only a note. */
+function causeFinding(cause: BoshCause, { drifts }: BoshPlan): Finding {
+  const { code, where, text, affects } = cause;
+  const isOwn = affects.length === 1;
+  const symptoms = cause.explains.filter((diagnosed) => drifts.includes(diagnosed));
   return {
     kind: code,
-    severity: "fault",
-    where: zone === undefined ? deployment : `zone ${zone}`,
-    cause:
-      zone === undefined
-        ? `none of the deployment's ${silent.length} agents responds to the director`
-        : `the zone is down: none of its ${silent.length} VMs responds`,
+    severity: code === "vm-disk-full" && symptoms.length === 0 ? "note" : "fault",
+    where,
+    cause: text,
     code,
-    explains: silent.map(({ instance, condition }) => `${instanceName(instance)}: ${describeCondition(condition)}`),
-    nextStep: `${act} ${avoid}`,
-  };
-}
-
-function fullDiskFinding(
-  { instance, fullDisks }: DiagnosedInstance,
-  severity: Finding["severity"],
-  explains: readonly string[],
-): Finding {
-  const { act, avoid } = explanations["vm-disk-full"];
-  const usages = fullDisks.map(({ name, percent, of }) => `the ${name} disk has ${percent} % of its ${of} in use`);
-  return {
-    kind: "vm-disk-full",
-    severity,
-    where: instanceName(instance),
-    cause: usages.join(", "),
-    code: "vm-disk-full",
-    explains,
-    nextStep: `${act} ${avoid}`,
+    explains: symptoms.map(
+      ({ instance, condition }) => `${isOwn ? "" : `${instanceName(instance)}: `}${describeCondition(condition)}`,
+    ),
+    nextStep: causeAdvice(cause),
   };
 }
 

@@ -20,7 +20,7 @@ const quorumGroup = z
     etcd: etcdDeclarationSchema
       .optional()
       .describe(
-        "The etcd cluster that the instances run, as in ControlPlane. Members are named by instance UUID and reached as with `bosh ssh`. Omit it for a quorum that Quorate cannot query, such as Galera. Only one instance of such a group is changed at a time.",
+        "The etcd cluster that the instances run, as in ControlPlane. Members are named by instance UUID and reached as with `bosh ssh`. Default: discovered on the instances, if they run etcd. For another quorum, such as Galera, the agents' reports count.",
       ),
   })
   .meta({ id: "QuorumGroup", description: "A group whose instances form a quorum." });
@@ -44,7 +44,9 @@ const base = z.strictObject({
         }
       }
     })
-    .describe("Quorum settings by instance group name."),
+    .describe(
+      "Quorum settings by instance group name. Groups that run etcd, MySQL, Consul, RabbitMQ or ZooKeeper count without an entry.",
+    ),
   mustRun: z
     .array(instance)
     .default([])
@@ -61,7 +63,7 @@ const base = z.strictObject({
     .regex(/^[A-Za-z0-9][A-Za-z0-9 ._:-]{2,60}$/, "must name the outage: 3 to 61 letters, digits, spaces and '._:-'")
     .optional()
     .describe(
-      "Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name.",
+      "Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive ones. One VM is repaired first, and then all others together. Runs once per name.",
     ),
   monitorIntervalSeconds: z
     .number()

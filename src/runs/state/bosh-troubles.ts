@@ -2,7 +2,7 @@
 // declaration never does. Each problem therefore shows as a difference at its own path.
 
 import type { BoshDeploymentDeclaration, BoshObservation, BoshPlan } from "../../bosh/bosh-plan";
-import { type DiagnosedInstance, isEtcdFailing } from "../../bosh/condition";
+import type { DiagnosedInstance } from "../../bosh/condition";
 import { instanceName } from "../../bosh/deployment";
 import { describeCondition } from "../../bosh/plan/diagnosis";
 import { leftoverPauses, pauseConfigName } from "../../bosh/resurrection";
@@ -67,12 +67,12 @@ export function boshReasons(plan: BoshPlan): readonly string[] {
 }
 
 /** Returns a finding for each instance that makes the deployment unhealthy. */
-export function boshUnresolved({ drifts, putOff }: BoshPlan): readonly Finding[] {
-  // Skip instances whose etcd is failing, and instances whose repair waits for etcd. The ControlPlane resource repairs etcd, and it
-  // depends on this resource. Reporting these instances would fail this resource, so the etcd repair would never run.
-  const waiting = new Set(putOff.map(({ where }) => where));
+export function boshUnresolved({ drifts, putOff, causes = [] }: BoshPlan): readonly Finding[] {
+  // Reporting an instance that waits for etcd would fail this resource, and the ControlPlane that depends on it would never run.
+  const places = new Set(putOff.map(({ where }) => where));
+  const waiting = new Set(causes.filter(({ where }) => places.has(where)).flatMap(({ affects }) => affects));
   return drifts
-    .filter(({ instance, condition }) => !isEtcdFailing(condition) && !waiting.has(instanceName(instance)))
+    .filter((drift) => !waiting.has(drift) && !places.has(instanceName(drift.instance)))
     .map(({ instance, condition }) => fault(condition.kind, instanceName(instance), describeCondition(condition)));
 }
 

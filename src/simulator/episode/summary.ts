@@ -1,19 +1,23 @@
 // Formats the results of episodes (simulated sequences of faults, declaration edits and operator actions) for `quorate rehearse`.
 
 import type { RehearsalSummary } from "../../reports/rehearsal";
+import type { DirectorEpisodes, PlayedDirectorEpisode } from "./director/play";
 import type { EpisodeExploration, FailedEpisode } from "./explore";
-import type { PlayedEpisode, StoryLine } from "./play";
+import type { StoryLine } from "./play";
 import type { Episode } from "./script";
 
 const linePrefixes: Readonly<Record<StoryLine["source"], string>> = { script: "* ", operator: "", up: "  " };
 
 /** Returns an episode's log, followed by its violations. */
-export function describeEpisode({ story, violations }: PlayedEpisode): readonly string[] {
+export function describeEpisode({ story, violations }: PlayedDirectorEpisode): readonly string[] {
   const lines = story.map(({ source, text }) => `${linePrefixes[source]}${text}`);
   return [...lines, ...violations.map(({ checker, text }) => `=> ${checker}: ${text}`)];
 }
 
-export function summariseEpisode({ name, title }: Episode, played: PlayedEpisode): RehearsalSummary {
+export function summariseEpisode(
+  { name, title }: Pick<Episode, "name" | "title">,
+  played: PlayedDirectorEpisode,
+): RehearsalSummary {
   const sequence = describeEpisode(played);
   const rules = [...new Set(played.violations.map(({ checker }) => checker))].sort();
   const isFailed = rules.length > 0;
@@ -42,6 +46,16 @@ export function describeEpisodes({ runs, healthy, withoutData, failures }: Episo
   return [
     `episodes: ${runs} played, ${healthy} ended healthy, ${withoutData} had no intact copy of the data left, ${failures.length} failed`,
     ...failures.flatMap(describeFailure),
+  ];
+}
+
+export function describeDirectorEpisodes({ runs, failures }: DirectorEpisodes): readonly string[] {
+  return [
+    `BOSH episodes: ${runs} played, ${runs - failures.length} ended healthy, ${failures.length} failed`,
+    ...failures.flatMap(({ episode: { name, title }, played }) => [
+      `FAILED: ${name}: ${title}`,
+      ...describeEpisode(played).map((line) => `  ${line}`),
+    ]),
   ];
 }
 

@@ -16,6 +16,8 @@ import type { DrillFile } from "../drill/kinds";
 import { healthyKubeadmNodes, kubeadmDrillSchema } from "../drill/kubeadm-drill";
 import { chooseParameters, type DrillScenario } from "../drill/parts";
 import { pksDrillSchema, pksSite } from "../drill/pks-drill";
+import { playDirectorEpisode } from "../episode/director/play";
+import { directorEpisodeSchema } from "../episode/director/script";
 import { playEpisode } from "../episode/play";
 import { episodeSchema } from "../episode/script";
 import { summariseEpisode } from "../episode/summary";
@@ -45,6 +47,10 @@ export async function rehearseDrill(
     summariseRehearsal(name, title, await rehearse(subject, world, options), show.node);
   const atDirector = async ({ name, title }: Titled, subject: DirectorSubject) =>
     summariseRehearsal(name, title, await rehearseDirector(subject, options), show.bosh);
+  if (isEpisode(file) && (file.kind === "pks" || file.kind === "cloud-foundry")) {
+    const episode = parseScenario(file.text, file.path, directorEpisodeSchema);
+    return summariseEpisode(episode, await playDirectorEpisode(episode));
+  }
   if (isEpisode(file)) {
     const episode = parseScenario(file.text, file.path, episodeSchema);
     return summariseEpisode(episode, await playEpisode(episode));

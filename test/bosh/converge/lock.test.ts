@@ -50,6 +50,7 @@ describe("a change that must wait for the deployment lock", () => {
       ...reach,
       instances: {
         observeMonit: (...request) => reach.instances.observeMonit(...request),
+        probeVms: (...request) => reach.instances.probeVms(...request),
         restartProcess: async () => {},
       },
       clock: director.clock,

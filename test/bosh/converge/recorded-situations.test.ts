@@ -6,7 +6,6 @@ import { observeBosh } from "../../../src/bosh/converge/observe";
 import { convergeBosh } from "../../../src/bosh/converge/round";
 import type { DirectorAccess } from "../../../src/bosh/director-access";
 import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
-import { findOutages } from "../../../src/bosh/plan/outage";
 import { accessDirectly } from "../../../src/bosh/simulated/direct-access";
 import { pksDeploymentName as deployment } from "../../../src/bosh/simulated/scenarios";
 import type { SimulatedDirector } from "../../../src/bosh/simulated/simulated-director";
@@ -161,7 +160,7 @@ describe("a cloud check", () => {
     for (const { vm } of site.masters.slice(0, 2)) Object.assign(vm ?? {}, { isAgentAlive: false });
     await site.access.scanProblems(deployment);
     site.declaration = { ...declared, isMassRecovery: true };
-    expect(findOutages((await site.preview()).diagnoses).filter(({ zone }) => zone === undefined)).to.deep.equal([]);
+    expect((await site.preview()).causes).to.deep.equal([]);
   });
 });
 

@@ -124,6 +124,22 @@ describe("openBoshNodes", () => {
     expect(users()).to.deep.equal([]);
   });
 
+  for (const [command, change] of [
+    ["bosh stop", { state: "stopped" }],
+    ["bosh ignore", { isIgnored: true }],
+  ])
+    it(`marks a node under ${command}, and runs no step on it [guard: step-on-set-aside-node]`, async () => {
+      const nodes = await open();
+      Object.assign(instanceOf(director, master.group, master.id), change);
+      const step = { kind: "restartService", node: "master-0", service: "etcd", manager: "monit", reason: "" } as const;
+      expect([await nodes.apply(step), made]).to.deep.equal([
+        { kind: "failed", message: `master-0 is left alone because of \`${command}\`` },
+        [],
+      ]);
+      expect((await nodes.observe("master-0")).setAsideBy).to.equal(command);
+      await nodes.close();
+    });
+
   it("first removes a user that a killed run left on another instance, and reports it", async () => {
     const nodes = await open({ hostKey });
     const user = "bosh_0123456789abcde";

@@ -3,9 +3,11 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
+import { generate } from "selfsigned";
 import type { RunScript, ScriptRun } from "../../../src/adapters/script-run";
 import { observeMonitThrough, openInstances, shellAccess } from "../../../src/bosh/director/instance-access";
 import { ShellRecords } from "../../../src/bosh/director/shell-records";
+import { probeThrough } from "../../../src/bosh/director/vm-probe";
 import { accessDirectly } from "../../../src/bosh/simulated/direct-access";
 import { pksDeploymentName as deployment } from "../../../src/bosh/simulated/scenarios";
 import { isRecoveryError } from "../../../src/core/errors";
@@ -82,6 +84,25 @@ describe("shell access to instances", () => {
         },
       ],
     });
+  });
+
+  it("reports an expired certificate of a process's job, but not one in a list of CAs", async () => {
+    const config = join(root, "jobs/pxc-mysql/config");
+    mkdirSync(config, { recursive: true });
+    const dates = { notBeforeDate: new Date("2020-01-01"), notAfterDate: new Date("2021-01-01") };
+    const { cert } = await generate([{ name: "commonName", value: "mysql" }], dates);
+    const expired = async () =>
+      (await observeMonitThrough(runLocally, root)).processes.map((own) => own.expiredCertificate);
+    writeFileSync(join(config, "ca.crt"), `${cert}\n${cert}`);
+    expect(await expired()).to.deep.equal([undefined, undefined, undefined]);
+    writeFileSync(join(config, "server.pem"), cert);
+    expect(await expired()).to.deep.equal([undefined, undefined, "/var/vcap/jobs/pxc-mysql/config/server.pem"]);
+  });
+
+  it("takes a refused connection as a sign of life, and a cut-off probe as no answer", async () => {
+    expect([...(await probeThrough(runLocally, ["127.0.0.1", "$(reboot)"]))]).to.deep.equal([["127.0.0.1", true]]);
+    const cut: RunScript = async () => ({ exitCode: 0, stdout: Buffer.from("silent 127.0.0.1\n"), stderr: "" });
+    expect((await probeThrough(cut, ["127.0.0.1"])).size).to.equal(0);
   });
 
   it("reports monit's error when its daemon does not respond", async () => {

@@ -80,7 +80,10 @@ function listed(instance: InstanceRef, trouble: InstanceFault | undefined): Bosh
   return {
     instance,
     jobState: jobState(trouble),
-    processes: ["etcd", "fluentd"].map((name) => ({ name, state: name === failing ? "unknown" : "running" })),
+    processes: (instance.group === "master" ? ["etcd", "fluentd"] : ["fluentd"]).map((name) => ({
+      name,
+      state: name === failing ? "unknown" : "running",
+    })),
     desiredState: trouble?.kind === "stopped" || trouble?.kind === "detached" ? trouble.kind : "started",
     diskCids: [],
     isDiskMounted: trouble?.kind === "unmounted" ? false : undefined,

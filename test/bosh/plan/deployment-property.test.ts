@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
 import type { BoshStep } from "../../../src/bosh/step";
 import { expectHolds, propertyTimeoutMs, searchParameters } from "../../property/parameters";
+import { masters } from "./builders";
 import { checkers, keepsRule, type Planner } from "./deployment-rules";
 
 function without(...kinds: readonly BoshStep["kind"][]): Planner {
@@ -22,9 +23,15 @@ function mapped(change: (step: BoshStep) => BoshStep): Planner {
 
 const broken: Readonly<Record<string, readonly Planner[]>> = {
   "one master at a time": [
-    (declaration, observation) => planBoshDeployment({ ...declaration, quorumGroups: [] }, observation),
+    (declaration, observation) => {
+      const plan = planBoshDeployment(declaration, observation);
+      return {
+        ...plan,
+        steps: plan.steps.flatMap((step) => ("instance" in step ? [step, { ...step, instance: masters[0] }] : [step])),
+      };
+    },
   ],
-  "no master is disrupted if quorum would be lost or is unknown": [
+  "no master that may vote is disrupted if quorum would be lost or is unknown": [
     (declaration, observation) =>
       planBoshDeployment(
         { ...declaration, quorumGroups: [{ group: "master", hasEtcd: false }] },

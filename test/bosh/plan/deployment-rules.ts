@@ -117,9 +117,15 @@ export const checkers: Readonly<Record<string, Checker>> = {
     );
     return operated.size > 1 ? [...operated].join(", ") : undefined;
   },
-  "no master is disrupted if quorum would be lost or is unknown": ({ observation, declaration }, { steps }) => {
+  "no master that may vote is disrupted if quorum would be lost or is unknown": (
+    { observation, declaration },
+    plan,
+  ) => {
     const quorum = observation.quorums.get("master");
-    for (const instance of steps.filter(isDisruptiveBoshStep).flatMap(changedInstances).filter(isMaster)) {
+    const isLost = quorum?.kind === "known" && quorum.voters.every(({ isHealthy }) => !isHealthy);
+    for (const instance of plan.steps.filter(isDisruptiveBoshStep).flatMap(changedInstances).filter(isMaster)) {
+      const { kind } = plan.diagnoses.find((own) => isSameInstance(own.instance, instance)).condition;
+      if (kind === "vm-missing" || (kind === "agent-unresponsive" && isLost)) continue;
       if (quorum?.kind !== "known") return `${instanceName(instance)} although the votes are unknown`;
       const isOwn = (voter: { readonly instance: InstanceRef | undefined }) =>
         voter.instance !== undefined && isSameInstance(voter.instance, instance);
@@ -133,6 +139,7 @@ export const checkers: Readonly<Record<string, Checker>> = {
   "a snapshot is stored before a master's VM is deleted": ({ observation }, { steps }) => {
     const quorum = observation.quorums.get("master");
     const isKept = quorum?.kind === "known" && quorum.hasVerifiedSnapshot;
+    if (quorum?.kind === "known" && quorum.voters.every(({ isHealthy }) => !isHealthy)) return undefined;
     const taken = steps.findIndex(({ kind }) => kind === "takeEtcdSnapshot");
     const hasVm = (instance: InstanceRef) =>
       observation.placements.some((placed) => isSameInstance(placed.instance, instance) && placed.vmCid !== undefined);

@@ -171,7 +171,7 @@ describe("planBoshDeployment", () => {
     expect(third.blockers.map(({ reason }) => reason)).to.deep.equal(["remedies-exhausted"]);
   });
 
-  it("resolves many unresponsive VMs in one scan, but only one per quorum group", () => {
+  it("reboots the least important VM first, then the others in one scan, but only one per quorum group", () => {
     const silent = { kind: "silent" } as const;
     const { steps, notes } = plan(
       [
@@ -190,10 +190,10 @@ describe("planBoshDeployment", () => {
       },
     );
     const answers = steps.filter((step) => step.kind === "resolveProblems");
-    expect(answers).to.have.length(1);
-    expect(answers[0]?.targets.map(({ instance }) => instanceName(instance))).to.deep.equal(
-      [ref("cell", 7), m2, worker].map(instanceName),
-    );
+    expect(answers.map(({ targets }) => targets.map(({ instance }) => instance))).to.deep.equal([
+      [ref("cell", 7)],
+      [m2, worker],
+    ]);
     expect(notes).to.have.length(1);
     expect(notes[0]?.cause).to.contain(instanceName(m3));
     expectWording(notes[0]?.cause);
@@ -306,7 +306,7 @@ describe("planBoshDeployment", () => {
     ],
   ];
   for (const [name, quorums, reason] of refusals) {
-    it(`refuses a disruptive step on a master when ${name}, and still restarts a process [guard: bosh-repair-loses-quorum, bosh-repair-without-safe-quorum]`, () => {
+    it(`refuses a disruptive step on a master when ${name}, and still restarts a process [guard: bosh-repair-without-safe-quorum]`, () => {
       const disruptive = plan(
         [
           [m2, { kind: "ignored" }],
@@ -327,13 +327,31 @@ describe("planBoshDeployment", () => {
   }
 
   it("always leaves a failing etcd to the ControlPlane resource, because monit would start it with any data directory", () => {
-    for (const quorums of [new Map(), new Map([["master", quorum([m3])]]), new Map([["master", quorum([])]])]) {
-      const { steps, blockers, notes } = plan([[m3, { kind: "fails", process: "etcd" }]], { quorums });
-      expect([steps, blockers]).to.deep.equal([[], []]);
-      expect(notes).to.have.length(1);
-      expect(notes[0]?.cause).to.contain(instanceName(m3));
-      expectWording(notes[0]?.cause);
+    for (const quorums of [new Map(), new Map([["master", quorum([m3])]])]) {
+      const { steps, blockers, putOff } = plan([[m3, { kind: "fails", process: "etcd" }]], { quorums });
+      expect([steps, blockers, putOff.map(({ where }) => where)]).to.deep.equal([[], [], [instanceName(m3)]]);
+      expectWording(putOff[0]?.message);
     }
+  });
+
+  it("replaces the VM of a master that has lost etcd's own job files, whether or not it still votes", () => {
+    for (const down of [[], [m3]]) {
+      const quorums = new Map([["master", quorum(down)]]);
+      const { steps } = plan([[m3, { kind: "fails", process: "etcd", hasJobDirectory: false }]], { quorums });
+      expect(kinds(steps)).to.include.members(["takeEtcdSnapshot master/3", "deleteVm master/3"]);
+    }
+  });
+
+  it("replaces the VM of a master that has lost etcd's own job files, whether or not it still votes", () => {
+    for (const down of [[], [m3]]) {
+      const quorums = new Map([["master", quorum(down)]]);
+      const { steps } = plan([[m3, { kind: "fails", process: "etcd", hasJobDirectory: false }]], { quorums });
+      expect(kinds(steps)).to.include.members(["takeEtcdSnapshot master/3", "deleteVm master/3"]);
+    }
+  });
+
+  it("believes a member's vote over its agent's report", () => {
+    expect(plan([[m3, { kind: "fails", process: "etcd" }]])).to.deep.include({ drifts: [], putOff: [] });
   });
 
   it("repairs several members one at a time with repairSeveral, as long as quorum is kept", () => {
@@ -396,17 +414,12 @@ describe("planBoshDeployment", () => {
     expect(kinds(kept.steps)).to.deep.equal(["resolveProblems"]);
   });
 
-  it("scans an unlisted deployment once, excluding masters whose quorum is unknown", () => {
+  it("scans an unlisted deployment once, and changes no VM before that", () => {
     const observation = { instances: undefined, quorums: new Map() };
     const declared = { ...declaration, isMassRecovery: true };
     const { steps, blockers } = plan([], observation, declared);
-    const sweep = steps.find((step) => step.kind === "resolveProblems");
-    expect(sweep?.kind === "resolveProblems" && sweep.targets.map(({ instance }) => instance.group)).to.deep.equal([
-      "worker",
-    ]);
-    expect(blockers).to.deep.equal([]);
-    if (sweep === undefined) return expect.fail("no such step");
-    expect(plan([], { ...observation, attempts: [attempt(sweep)] }, declared).steps).to.deep.equal([]);
+    expect([kinds(steps), blockers]).to.deep.equal([["scanProblems"], []]);
+    expect(plan([], { ...observation, attempts: [attempt(steps[0])] }, declared).steps).to.deep.equal([]);
     // A busy director is not an outage, so there is no scan. The deployment is not reported as healthy either.
     const busy = plan([], { ...observation, notListed: "3 tasks are queued on the director" });
     expect(busy.steps).to.deep.equal([]);

@@ -3,12 +3,9 @@ import type { BoshObservation } from "../../../src/bosh/bosh-plan";
 import { type InstanceRef, instanceName } from "../../../src/bosh/deployment";
 import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
 import { forecastEscalations } from "../../../src/bosh/plan/escalation";
-import { estimatePlanMs } from "../../../src/bosh/step";
 import { renderBoshPlan } from "../../../src/bosh/text/plan-text";
 import { expectWording } from "../../wording";
-import { declaration, type InstanceFault, masters, observe, problem, ref, worker } from "./builders";
-
-const minute = 60_000;
+import { declaration, type InstanceFault, masters, observe, worker } from "./builders";
 
 function preview(trouble: InstanceFault | undefined, overrides: Partial<BoshObservation> = {}, declared = declaration) {
   const observation = observe(new Map<InstanceRef, InstanceFault>(trouble && [[worker, trouble]]), overrides);
@@ -61,19 +58,12 @@ describe("the escalations that may follow a plan", () => {
     expectWording(plan.blockers[0]?.message);
   });
 
-  it("count each known problem of an outage once, in the resolutions and in the estimate", () => {
-    const cells = [1, 2, 3, 4, 5].map((number) => ref("cell", number));
+  it("cover every instance in an outage, before the scan has shown which are silent", () => {
     const declared = { ...declaration, quorumGroups: [], isMassRecovery: true };
-    const observed = observe(new Map(cells.map((cell) => [cell, { kind: "silent" }])));
-    const problems = cells.slice(0, 2).map((cell, index) => problem(index + 1, "unresponsive_agent", cell));
-    const { plan, text } = preview(undefined, { ...observed, instances: undefined, problems }, declared);
+    const { text } = preview(undefined, { instances: undefined }, declared);
     expect(text)
-      .to.contain("2 instances")
-      .and.contain(`${masters.length + 4} instances`)
+      .to.contain(`${masters.length + 1} instances`)
       .and.contain("97 s");
-    expect(text.match(/#.* -> /g)).to.have.length(3);
-    // Two reboots, and a minute for the monitor.
-    expect(estimatePlanMs(plan.steps)).to.be.within(4 * minute, 5 * minute);
     expectWording(text);
   });
 });

@@ -24,9 +24,7 @@ const needless = {
   ],
   recreate: [{ ...common, kind: "recreateInstance" }],
   restart: [{ ...common, kind: "restartProcess", process: "kube-apiserver" }],
-  reboot: [
-    { ...common, kind: "resolveProblems", targets: [{ instance: master, preferences: rebootFirst }], oneOfGroups: [] },
-  ],
+  reboot: [{ ...common, kind: "resolveProblems", targets: [{ instance: master, preferences: rebootFirst }] }],
 } as const satisfies Record<string, readonly BoshStep[]>;
 
 /** Returns a chooser that gives these steps to `owner`, whatever its condition. */
@@ -107,8 +105,8 @@ describe("the gate of a BOSH plan", () => {
       .deployment(pksDeploymentName)
       .instances.filter(({ group }) => group === "master")
       .slice(0, 3);
-    const powerOff = () => {
-      for (const { vm } of lost) if (vm !== undefined) vm.isPoweredOn = false;
+    const hangAgents = () => {
+      for (const { vm } of lost) if (vm !== undefined) vm.isAgentAlive = false;
     };
     const up = (accept: readonly string[]) =>
       convergeBosh({
@@ -117,13 +115,13 @@ describe("the gate of a BOSH plan", () => {
         declaration: { ...declaration, deployment: pksDeploymentName, accept },
         planner: planBoshDeployment,
       });
-    powerOff();
+    hangAgents();
     const refused = await up([]);
     const accept = idsOf(refused.plan);
     expect([refused.attempts, accept.length]).to.deep.equal([[], 1]);
     const { plan, failures } = await up(accept);
     expect([plan.drifts, plan.blockers, failures]).to.deep.equal([[], [], []]);
-    powerOff();
+    hangAgents();
     const next = await up(accept);
     expect([next.attempts, reasonsOf(next.plan)]).to.deep.equal([[], lost.map(() => "several-nodes-down")]);
   });

@@ -56,7 +56,7 @@ async function jobStates(director: SimulatedDirector): Promise<ReadonlySet<strin
 }
 
 describe("a zone that loses power and comes back", () => {
-  it("recovers 16 unresponsive VMs with one scan and one resolution task, with progress for each, in about the recorded time", async () => {
+  it("recovers 16 unresponsive VMs with one trial and one task for the rest, with progress for each, in about the recorded time", async () => {
     const director = outage();
     const finished: string[] = [];
     const since = director.clock.nowMs();
@@ -65,18 +65,19 @@ describe("a zone that loses power and comes back", () => {
         finished.push(event.task);
     });
     expect([result.failures, result.plan.steps, result.plan.blockers]).to.deep.equal([[], [], []]);
-    expect(finished).to.have.length(16);
-    expect(finished.every((task) => task.endsWith(": Reboot VM"))).to.equal(true);
+    const resolved = finished.filter((task) => !task.endsWith(": Skip for now"));
+    expect(resolved.map((task) => task.endsWith(": Reboot VM"))).to.deep.equal(Array(16).fill(true));
+    expect(director.tasks.list().filter(({ description }) => description === "apply resolutions")).to.have.length(2);
     const tookMs = director.clock.nowMs() - since;
     expect(tookMs).to.be.within(estimateRecoveryMs(Array(16).fill({ group: "any", isReboot: true })), 32 * minute);
     expect(await jobStates(director)).to.deep.equal(new Set(["running"]));
   });
 
-  it("does not list VMs before the scan has finished, as the outage report advises", async () => {
+  it("does not list VMs before they are rebooted, as the outage report advises", async () => {
     const director = outage();
     await recover(director);
     const descriptions = [...director.tasks.list()].reverse().map(({ description }) => description);
-    expect(descriptions.slice(0, 2)).to.deep.equal(["scan cloud", "apply resolutions"]);
+    expect(descriptions.indexOf("retrieve vm-stats")).to.be.greaterThan(descriptions.lastIndexOf("apply resolutions"));
   });
 
   it("finds 0 problems in a second scan", async () => {
@@ -136,8 +137,8 @@ describe("a zone that loses power and comes back", () => {
     const cids = () => director.deployment(deployment).instances.map(({ vm }) => vm?.cid);
     const before = cids();
     const result = await recover(director);
-    expect(new Set(result.plan.blockers.map(({ reason }) => reason))).to.deep.equal(new Set(["zone-down"]));
-    expect(result.plan.blockers).to.have.length(16);
+    expect(result.plan.blockers.map(({ reason }) => reason)).to.deep.equal(["zone-down"]);
+    expect(director.world.operations.filter(({ task }) => task.user !== "hm")).to.have.length(1);
     expect(cids()).to.deep.equal(before);
     expect(director.configs.latest({ type: "resurrection" })).to.deep.equal([]);
     restoreZonePower(director.world, "az2");

@@ -61,9 +61,8 @@ const commands: Readonly<Record<BoshStep["kind"], readonly (readonly [step: Bosh
   recreateInstance: [[{ ...at, kind: "recreateInstance" }, [`bosh -n -d pks recreate --no-converge ${name}`]]],
   createVm: [[{ ...at, kind: "createVm" }, [`bosh -n -d pks start --no-converge ${name}`]]],
   deleteVm: [[{ ...at, kind: "deleteVm", vmCid: "vm-1;a" }, ["bosh -n -d pks delete-vm 'vm-1;a'"]]],
-  resolveProblems: [
-    [{ ...at, kind: "resolveProblems", targets: [target], oneOfGroups: [] }, ["bosh -d pks cloud-check"]],
-  ],
+  scanProblems: [[{ ...at, kind: "scanProblems" }, ["bosh -d pks cloud-check --report"]]],
+  resolveProblems: [[{ ...at, kind: "resolveProblems", targets: [target] }, ["bosh -d pks cloud-check"]]],
 };
 
 describe("renderBoshStep", () => {
@@ -77,7 +76,7 @@ describe("renderBoshStep", () => {
         if (commented.includes(kind)) {
           expect(comments.join("\n")).to.contain(name);
           expectWording(rendered);
-        } else expect(comments).to.deep.equal([]);
+        } else expect(comments).to.have.length(kind === "scanProblems" ? 1 : 0);
         const text = renderBoshStep(step);
         expect(text).to.contain("# why: REASON");
         const marked = [...text.matchAll(/^# effect: (\w+)$/gm)].map(([, effect]) => effect);

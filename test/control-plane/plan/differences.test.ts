@@ -252,6 +252,19 @@ describe("the differences from the declaration", function () {
     expect(writesOf(steps)).to.deep.equal([`${node} ${apiServer}`]);
   });
 
+  it("leaves a node alone that is set aside with BOSH [guard: set-aside-node]", async () => {
+    const site = await Site.adopted(1);
+    site.inject(typo);
+    const observations = [{ ...observeNode(site.world, node, site.controlPlane), setAsideBy: "bosh stop" as const }];
+    const plan = planOnce({
+      controlPlane: site.controlPlane,
+      observations,
+      history: { ...site.recorded, backups: [] },
+    });
+    expect([plan.steps, plan.drifts, plan.blockers]).to.deep.equal([[], [], []]);
+    expect(plan.notes.map(({ cause }) => cause).join()).to.contain("left alone because of `bosh stop`: kube-scheduler");
+  });
+
   it("blames no setting for a crash while the quorum depends on members that it cannot see", async () => {
     const site = await Site.adopted(3);
     site.world = advance(injectFault(site.world, hardened()), 60);

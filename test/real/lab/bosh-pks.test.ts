@@ -53,9 +53,7 @@ describe("PKS masters behind a director", function () {
         await host(2).run(wipe);
         front.agentSays(2, "etcd", { state: "failing" });
         const preview = await expectFailure(project.preview("--expect-no-changes"));
-        expect(preview).to.contain(
-          `etcd is not running on master/${lab.instanceIds[2]}: the ControlPlane resource repairs it`,
-        );
+        expect(preview).to.contain("deferred: etcd is not running on master");
         expect(preview).to.match(/remove member [0-9a-f]+\b/);
         await expectExit(project.up(), 0);
         front.agentSays(2, "etcd", { state: "running" });
@@ -68,20 +66,14 @@ describe("PKS masters behind a director", function () {
       },
     },
     {
-      name: "defers a broken job while another master's etcd is wiped, repairs etcd first, and repairs the job in the next up",
+      name: "defers a broken job while another master's etcd is wiped, and repairs etcd and then the job in one up",
       run: async () => {
         await front.breakFluentd(2);
         await host(1).run(wipe);
         front.agentSays(1, "etcd", { state: "failing" });
-        const name = `master/${lab.instanceIds[2]}`;
         expect(await expectFailure(project.preview("--expect-no-changes"))).to.contain("deferred: ");
-        const first = await expectFailure(project.up());
-        expect(first).to.contain(`cannot repair ${name}`);
-        expect(first).to.contain("let the ControlPlane resource repair etcd on the other members");
-        await lab.waitHealthy();
+        expect(await expectExit(project.up(), 0)).to.match(/remove member [\s\S]*delete the VM/);
         front.agentSays(1, "etcd", { state: "running" });
-        const second = await expectExit(project.up(), 0);
-        expect(second).to.contain(`of ${name} (`);
         await lab.waitHealthy();
         await expectExit(project.preview("--expect-no-changes"), 0);
       },

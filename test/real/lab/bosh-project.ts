@@ -1,5 +1,6 @@
 // A project that declares the PKS lab's masters by deployment and instance, without addresses, and reaches them through the director.
 
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
@@ -7,6 +8,8 @@ import { stringify } from "yaml";
 import type { PksLab } from "./lab";
 import { type LabDirector, labDeployment, labSecret } from "./pks-director";
 import { type CommandEnd, Project, type RunningCommand } from "./project";
+
+export const hasPulumi = spawnSync("pulumi", ["version"]).status === 0;
 
 /** A project with one stack, `pks`, and its own state. */
 export class BoshProject {
@@ -16,6 +19,7 @@ export class BoshProject {
   constructor(
     private readonly lab: PksLab,
     private readonly front: LabDirector,
+    private readonly masters = 3,
   ) {}
 
   /** The project directory. */
@@ -24,9 +28,10 @@ export class BoshProject {
   }
 
   /** Overwrites the stack config file, and creates the stack if needed. */
-  async declare(change: object = {}): Promise<void> {
+  async declare(change: object = {}, etcd: object = {}): Promise<void> {
     const { lab, front, folder } = this;
-    const members = lab.instanceIds.map((id, index) => {
+    const ids = lab.instanceIds.slice(0, this.masters);
+    const members = ids.map((id, index) => {
       const url = (port: number) => `https://master-${index}.etcd.cfcr.internal:${port}`;
       return [`master-${index}`, { name: id, peerUrl: url(2380), clientUrl: url(2379) }] as const;
     });
@@ -38,12 +43,13 @@ export class BoshProject {
         caCert: front.caCertificate,
       },
       deployment: labDeployment,
-      nodes: Object.fromEntries(lab.instanceIds.map((id, index) => [`master-${index}`, { instance: id }])),
+      nodes: Object.fromEntries(ids.map((id, index) => [`master-${index}`, { instance: id }])),
       processes: ["fluentd"],
       etcd: {
         runner: { kind: "monit" },
         members: Object.fromEntries(members),
         storedSnapshots: path.join(folder, "kept"),
+        ...etcd,
       },
       monitorIntervalSeconds: 1,
       snapshotDirectory: path.join(folder, "snapshots"),
@@ -55,6 +61,22 @@ export class BoshProject {
     fs.writeFileSync(file, `${salt ?? ""}\n${stringify({ config: Object.fromEntries(entries) })}`);
     if (!this.isMade) await expectExit(this.start("stack", "init", "pks").ended, 0);
     this.isMade = true;
+  }
+
+  /** Makes the shipped example the program. It declares no ControlPlane. */
+  async declareExample(): Promise<void> {
+    const example = fs.readFileSync(path.join(__dirname, "../../../stacks/examples/pks.ts"), "utf8");
+    fs.writeFileSync(
+      path.join(this.folder, "stacks/index.ts"),
+      example.replace('"quorate"', '"../src/resources"').replace("quorumGroups", "monitorIntervalSeconds: 1, $&"),
+    );
+    fs.writeFileSync(path.join(this.folder, "stacks/Pulumi.pks.yaml"), `config: { deployment: ${labDeployment} }\n`);
+    await expectExit(this.start("stack", "init", "pks").ended, 0);
+  }
+
+  /** Runs `up` with the Pulumi CLI if it is installed. */
+  anyUp(): Promise<CommandEnd> {
+    return hasPulumi ? this.project.startPulumi(["up", "--yes"], this.environment()).ended : this.up();
   }
 
   /** Starts `quorate <args>` on the stack. */
@@ -69,7 +91,13 @@ export class BoshProject {
   }
 
   private environment(): NodeJS.ProcessEnv {
-    return { XDG_STATE_HOME: path.join(this.folder, "xdg"), BOSH_CLIENT_SECRET: labSecret };
+    return {
+      XDG_STATE_HOME: path.join(this.folder, "xdg"),
+      BOSH_ENVIRONMENT: `https://127.0.0.1:${this.front.served.port}`,
+      BOSH_CA_CERT: this.front.caCertificate,
+      BOSH_CLIENT: "ops_manager",
+      BOSH_CLIENT_SECRET: labSecret,
+    };
   }
 
   preview(...args: readonly string[]): Promise<CommandEnd> {

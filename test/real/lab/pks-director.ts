@@ -27,10 +27,15 @@ export async function serveLabDirector(
     readonly hostKeyOf?: (index: number) => string | undefined;
     /** Whether the resurrector is deployed. Default: false. */
     readonly isResurrectorDeployed?: boolean;
+    /** Default: 3. With fewer, the next host is the worker. */
+    readonly masters?: number;
+    /** Whether the agents report what etcd really does. An API server then runs while most members do. */
+    readonly followsEtcd?: boolean;
   } = {},
 ) {
+  const { masters = 3 } = options;
   const hostOf = ({ group, index }: Pick<SimulatedInstance, "group" | "index">) => {
-    const host = group === "master" ? lab.hosts[index] : undefined;
+    const host = lab.hosts[group === "master" ? index : masters];
     if (host === undefined) throw new Error(`the lab has no host for ${group} ${index}`);
     return host;
   };
@@ -41,6 +46,7 @@ export async function serveLabDirector(
     if (ended.status !== 0) throw new Error(`${hostOf(instance).name}: ${script}: ${ended.stderr}`);
   };
   const users: string[] = [];
+  const boots: Promise<void>[] = [];
   const clock = new VirtualClock(Date.now());
   const deployment = buildDeployment(
     {
@@ -54,7 +60,7 @@ export async function serveLabDirector(
         group: "master",
         vmType: "medium.disk",
         jobs,
-        instances: lab.instanceIds.map((id, index) => ({
+        instances: lab.instanceIds.slice(0, masters).map((id, index) => ({
           id,
           zone: `pks-az${index + 1}`,
           address: lab.hosts[index]?.address ?? "",
@@ -66,12 +72,12 @@ export async function serveLabDirector(
         group: "worker",
         vmType: "xlarge",
         jobs: ["docker", "kubelet"],
-        // No test connects to the worker, so its address is unroutable.
+        // No test connects to a worker without a host, so its address is unroutable.
         instances: [
           {
             id: workerId,
             zone: "pks-az1",
-            address: "192.0.2.250",
+            address: lab.hosts[masters]?.address ?? "192.0.2.250",
             vm: { cid: `vm-${workerId}`, agentId: workerId, createdAtMs: clock.nowMs() },
           },
         ],
@@ -92,8 +98,10 @@ export async function serveLabDirector(
     isResurrectorDeployed: options.isResurrectorDeployed ?? false,
     firstTaskId: 83_546,
     deployments: [deployment],
-    hostPublicKeyOf: ({ index }) =>
-      options.hostKeyOf === undefined ? lab.hosts[index]?.hostKey : options.hostKeyOf(index),
+    hostPublicKeyOf: ({ group, index }) =>
+      options.hostKeyOf === undefined
+        ? lab.hosts[group === "master" ? index : masters]?.hostKey
+        : options.hostKeyOf(index),
     shellHooks: {
       created: (instance, user, publicKey) => {
         users.push(user);
@@ -120,14 +128,32 @@ echo '${user} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/${user}; chmod 440 /etc/
 for user in $(getent passwd | cut -d: -f1 | grep ^bosh_ || true); do userdel -rf $user 2>/dev/null || true; done`,
         ),
       created: (instance) => run(instance, `mkdir -p /var/vcap/jobs/fluentd/bin; ${installCtl}; systemctl start monit`),
+      rebooted: (instance) => void boots.push(hostOf(instance).powerOn()),
     },
   });
+  const master = (index: number) => director.instance(labDeployment, "master", lab.instanceIds[index] ?? "");
+  const followEtcd = async (): Promise<void> => {
+    const hosts = lab.hosts.slice(0, masters);
+    const runs = await Promise.all(
+      hosts.map(async (host) => host.isOn && (await host.ssh("pgrep -x etcd")).exitCode === 0),
+    );
+    const hasQuorum = 2 * runs.filter(Boolean).length > masters;
+    for (const [index, isRunning] of runs.entries())
+      for (const process of master(index).vm?.isStopped ? [] : (master(index).vm?.processes ?? []))
+        if (process.name !== "fluentd" && process.state !== "starting")
+          process.state = (process.name === "etcd" ? isRunning : hasQuorum) ? "running" : "failing";
+  };
+  const tick = followClock(clock, systemClock(), 100);
   const certificate = await createServerCertificate(["127.0.0.1"]);
   const served = await serveDirector(director, {
     certificate,
     authentication: { kind: "basic", client: "ops_manager", secret: labSecret },
     port: 0,
-    beforeAnswer: followClock(clock, systemClock(), 100),
+    beforeAnswer: async (url) => {
+      tick();
+      await Promise.all(boots);
+      if (options.followsEtcd && url.endsWith("format=full")) await followEtcd();
+    },
   });
   /** Returns the bosh_* users that exist on any master. */
   const usersLeft = async (): Promise<readonly string[]> => {
@@ -138,7 +164,7 @@ for user in $(getent passwd | cut -d: -f1 | grep ^bosh_ || true); do userdel -rf
   };
   /** Sets the state that a master's agent reports for a process. */
   const agentSays = (index: number, name: string, said: Partial<SimulatedProcess>): void => {
-    const { vm } = director.instance(labDeployment, "master", lab.instanceIds[index] ?? "");
+    const { vm } = master(index);
     const process = vm?.processes.find((candidate) => candidate.name === name);
     if (process === undefined) throw new Error(`master ${index} has no ${name}`);
     Object.assign(process, said);
@@ -153,8 +179,23 @@ for user in $(getent passwd | cut -d: -f1 | grep ^bosh_ || true); do userdel -rf
     await lab.hosts[index]?.run(`mkdir -p /var/vcap/jobs/fluentd/bin; ${installCtl}`);
     agentSays(index, "fluentd", { state: "running", hasJobDirectory: true });
   };
+  const powerOff = async (index: number): Promise<void> => {
+    await lab.hosts[index]?.powerOff();
+    Object.assign(master(index).vm, { isPoweredOn: false });
+  };
   const caCertificate = certificate.certificate;
-  return { director, served, caCertificate, users, usersLeft, agentSays, breakFluentd, repairFluentd };
+  return {
+    director,
+    served,
+    caCertificate,
+    users,
+    usersLeft,
+    master,
+    powerOff,
+    agentSays,
+    breakFluentd,
+    repairFluentd,
+  };
 }
 
 const installCtl =

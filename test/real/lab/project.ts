@@ -67,9 +67,9 @@ export class Project {
   }
 
   /** Starts the real `pulumi <args>` on the project's stack. */
-  startPulumi(args: readonly string[]): RunningCommand {
+  startPulumi(args: readonly string[], env: NodeJS.ProcessEnv = {}): RunningCommand {
     const stack = args[0] === "stack" ? [] : ["--stack", this.stack];
-    return this.spawn("pulumi", [...args, ...stack, "--non-interactive"], { PULUMI_SKIP_UPDATE_CHECK: "true" });
+    return this.spawn("pulumi", [...args, ...stack, "--non-interactive"], { PULUMI_SKIP_UPDATE_CHECK: "true", ...env });
   }
 
   private spawn(program: string, args: readonly string[], env: NodeJS.ProcessEnv): RunningCommand {

@@ -113,7 +113,7 @@ describe("the drill of a lost job directory", function () {
     expectWording([fewest(three), fewest(five)]);
   });
 
-  it("is refused when two of three masters are unresponsive and the declaration does not allow that repair", async () => {
+  it("is refused when the agents of two masters hang, and both may still vote", async () => {
     const session = openOne("pks-lost-job-directory", [
       [
         '- {at: "01:12", fault: {kind: job-directory-lost, instance: master/2, job: fluentd}}',
@@ -123,7 +123,7 @@ describe("the drill of a lost job directory", function () {
     ]);
     const result = await playDrill(session);
     expect(result.isRecovered).to.equal(false);
-    expect(ids(result)).to.include("given-up").and.to.include("api-down");
+    expect(ids(result)).to.include("given-up").and.not.to.include("api-down");
     expect(result.events.some(({ text }) => /^refused \(/.test(text))).to.equal(true);
   });
 

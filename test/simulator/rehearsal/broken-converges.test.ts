@@ -253,7 +253,7 @@ const boshPlanners: readonly WrongBosh[] = [
       const preferences = [{ type: "unresponsive_agent", names: ["reboot_vm"] }] as const;
       const targets = silent.map(({ instance }) => ({ instance, preferences }));
       const { deployment } = declaration;
-      return { ...plan, steps: [{ kind: "resolveProblems", deployment, targets, oneOfGroups: [], reason: "both" }] };
+      return { ...plan, steps: [{ kind: "resolveProblems", deployment, targets, reason: "both" }] };
     },
   },
   {

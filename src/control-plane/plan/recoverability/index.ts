@@ -15,6 +15,8 @@ export interface RecoveryCheck {
   readonly obstacles: readonly Finding[];
   /** Notes on what could not be checked. */
   readonly unchecked: readonly Finding[];
+  /** Notes on the repairs that need consent. */
+  readonly notes?: readonly Finding[];
 }
 
 export const obstacleKind = "recovery-obstacle";

@@ -5,14 +5,14 @@ import { mapValues } from "../../../core/json";
 import { isCoveredBy, type PathPart, parsePath } from "../../../core/property-path";
 import { etcdRunnerKinds } from "../../../etcd/runners";
 import { writersOf } from "../../../etcd/settings";
-import { etcdStepKind, isEtcdStep } from "../../../etcd/steps";
+import { isEtcdStep } from "../../../etcd/steps";
 import { leaderElectedPods } from "../../../nodes/api/checks";
 import { componentOfService } from "../../../nodes/declaration";
 import { isFileDrift } from "../../../nodes/files/drift";
 import { entryFor } from "../../../nodes/plan/file-drift";
 import type { Blocker, Drift } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { isTakeBack, isWait, type Step } from "../../step";
+import { changesMember, isTakeBack, type Step } from "../../step";
 
 export class IgnoredParts {
   private readonly paths: readonly string[];
@@ -167,9 +167,4 @@ export class IgnoredParts {
   private has(...path: readonly PathPart[]): boolean {
     return isCoveredBy(this.paths, path);
   }
-}
-
-/** Checks whether the step changes the etcd member of the node that it runs on. */
-export function changesMember(step: Step): boolean {
-  return isEtcdStep(step) && !isWait(step) && etcdStepKind(step).sparesItsNode !== true;
 }

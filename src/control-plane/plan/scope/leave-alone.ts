@@ -8,12 +8,12 @@ import { componentOfService } from "../../../nodes/declaration";
 import { describeFileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { type Blocker, type Drift, isWithoutQuorum, type Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { guideStep, isForecast, isWait, type Step } from "../../step";
+import { changesMember, guideStep, isForecast, isWait, type Step } from "../../step";
 import { holdUnpausedStarts } from "../boot/order";
 import type { ScopeFacts } from "../holds/facts";
 import { noHold, type PlanHold } from "../holds/hold";
 import { driftFinding } from "../report/drift-finding";
-import { changesMember, IgnoredParts } from "./ignored-parts";
+import { IgnoredParts } from "./ignored-parts";
 
 /** Holds back the steps for ignored parts, and the steps that depend on them. Refuses if another repair cannot finish without them. */
 // guard: hold-ignored
