@@ -143,5 +143,7 @@ function quorumOfMasters({ etcd, nodes }: PksConfig): QuorumGroupArgs {
   const members = (etcd as { readonly members?: Readonly<Record<string, unknown>> } | undefined)?.members;
   if (etcd === undefined || members === undefined) return {};
   const byInstance = Object.entries(members).map(([node, member]) => [nodes[node]?.instance ?? node, member]);
-  return { etcd: { ...(etcd as object), members: Object.fromEntries(byInstance) } as EtcdArgs };
+  // Only the ControlPlane restores and retires members.
+  const { restore: _restore, retired: _retired, ...shared } = etcd as EtcdArgs;
+  return { etcd: { ...shared, members: Object.fromEntries(byInstance) } as EtcdArgs };
 }

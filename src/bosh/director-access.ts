@@ -2,6 +2,7 @@
 // handles URLs, headers and ranges.
 
 import type { Section } from "../nodes/observation";
+import type { DiagnosedInstance } from "./condition";
 import type { BoshInstance, DirectorCertificate, DirectorInfo, InstancePlacement, InstanceRef } from "./deployment";
 import type { LoadBalancers } from "./load-balancers";
 import type { ManifestSummary } from "./manifest-summary";
@@ -156,9 +157,9 @@ export type GroupQuorum =
 export interface QuorumAccess {
   /**
    * Returns a group's quorum status. Never throws for unhealthy members; an "unknown" result gives the reason. If the group's etcd is not
-   * declared, it is discovered on the instances with these UUIDs.
+   * declared, it is discovered on `instances`. The silent ones among them are not queried.
    */
-  observeQuorum(deployment: string, group: string, ids?: readonly string[]): Promise<GroupQuorum>;
+  observeQuorum(deployment: string, group: string, instances?: readonly DiagnosedInstance[]): Promise<GroupQuorum>;
   /**
    * Takes a snapshot from a healthy member, verifies it and stores it outside the cluster. `except` is used only if it is the only
    * one. On failure, the result gives the reason.

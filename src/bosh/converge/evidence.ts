@@ -34,9 +34,8 @@ export async function observeEvidence(
     if (!members.some(({ condition }) => instanceNeedsRepair(condition) || condition.kind === "stopped-on-purpose"))
       continue;
     mayHaveSeveralDown ||= members.length >= 4;
-    const ids = members.map(({ instance }) => instance.id);
     if (group.hasEtcd && reach.quorum !== undefined && !isOutage(members, 1))
-      quorums.set(group.group, await reach.quorum.observeQuorum(deployment, group.group, ids));
+      quorums.set(group.group, await reach.quorum.observeQuorum(deployment, group.group, members));
     for (const [name, answers] of await probeSilent(deployment, reach, listed, group, diagnoses))
       probes.set(name, answers);
   }

@@ -2,7 +2,7 @@
 // because the director's view of a master VM does not show whether its etcd is a healthy voter.
 
 import { invariantError, isRecoveryError } from "../../core/errors";
-import { observedViews } from "../../etcd/assessment";
+import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isSameId } from "../../etcd/member-id";
 import { planningOver, viewOf } from "../../etcd/plan/assess/views";
@@ -11,6 +11,7 @@ import { snapshotFileName } from "../../etcd/plan/preserve";
 import { healthyVoters, type Planning } from "../../etcd/planning";
 import { type EtcdSaveSnapshotStep, saveSnapshot } from "../../etcd/steps/save-snapshot";
 import type { NodeObservation } from "../../nodes/observation";
+import type { DiagnosedInstance } from "../condition";
 import type { InstanceRef } from "../deployment";
 import type { GroupQuorum, QuorumAccess, SnapshotOutcome } from "../director-access";
 
@@ -34,6 +35,7 @@ export interface QuorumOptions {
 /** Returns access to the etcd of a deployment's instance groups. Use the result for one run only: it remembers the snapshots taken. */
 export function openQuorum({ etcds: declared, discover, open }: QuorumOptions): QuorumAccess {
   const etcds = { ...declared };
+  const known = new Map<string, readonly DiagnosedInstance[]>();
   const groupsWithSnapshot = new Set<string>();
   const withMembers = async <T>(
     deployment: string,
@@ -45,16 +47,26 @@ export function openQuorum({ etcds: declared, discover, open }: QuorumOptions): 
     const members = await open(deployment, group, etcd);
     try {
       const nodes = Object.keys(etcd.members).sort();
-      const views = (await Promise.all(nodes.map((node) => members.observe(node)))).map(viewOf);
-      return await use(planningOver(etcd, views), members);
+      const views = await Promise.all(
+        nodes.map(async (node): Promise<EtcdNodeView> => {
+          const isSilent = known.get(group)?.some(({ instance, isSilent }) => instance.id === node && isSilent);
+          return isSilent
+            ? { kind: "unreachable", node, reason: "its agent is silent" }
+            : viewOf(await members.observe(node));
+        }),
+      );
+      // Whether a single member has the recorded data is for the ControlPlane to say. It votes in any case.
+      return await use(planningOver(etcd, views, nodes.length === 1 ? 0 : undefined), members);
     } finally {
       await members.close();
     }
   };
   return {
-    observeQuorum: async (deployment, group, ids) => {
+    observeQuorum: async (deployment, group, instances = []) => {
+      known.set(group, instances);
+      const ids = instances.map(({ instance }) => instance.id);
       try {
-        if (discover !== undefined && ids !== undefined) etcds[group] ??= await discover(deployment, group, ids);
+        if (discover !== undefined && ids.length > 0) etcds[group] ??= await discover(deployment, group, ids);
         return await withMembers(deployment, group, async (planning) =>
           quorumOfGroup(group, planning, groupsWithSnapshot.has(group)),
         );

@@ -112,7 +112,7 @@ export function lostQuorums(given: DiagnosedCase): readonly BoshCause[] {
       ),
     );
     if (affects.length === 0) return [];
-    const text = `'${group.group}' has no quorum: ${down} of its ${voters.length} members are down`;
+    const text = `no quorum: ${down} of ${voters.length} members are down`;
     const defeats = group.hasEtcd ? harm.restartProcess : harm.recreate;
     const code = group.hasEtcd ? "etcd-not-running" : "database-without-quorum";
     return [{ code, where: group.group, text, explains: [], affects, defeats }];

@@ -37,7 +37,9 @@ export function machinesOf(runs: readonly ResourceRun[]): Machines {
     isLeftToEtcd: (where: string) => left.has(where),
   };
   const merge = (seen: readonly Seen[]) => mergeDuplicates(seen.flatMap(partsOf), machines);
-  const skipped = last.flatMap((seen) => seen.skipped ?? []);
+  const skipped = last
+    .flatMap((seen) => seen.skipped ?? [])
+    .map((own) => ({ ...own, name: machines.nameOf(own.name) }));
   const failingComponents = (instance: string) => last.flatMap((seen) => seen.failingComponents?.[instance] ?? []);
   return {
     ...machines,

@@ -37,6 +37,8 @@ const conditionHealth: Readonly<Record<InstanceCondition["kind"], ReportHealth>>
 /** Returns the entry with the findings, blockers and planned steps. */
 export function boshPlanEntry(deployment: string, plan: BoshPlan) {
   const { causes = [] } = plan;
+  // The findings of the masters say why etcd has no quorum.
+  const shown = causes.filter(({ code }) => code !== "etcd-not-running");
   const explained = new Set(causes.flatMap(({ explains }) => explains));
   const faults = plan.drifts
     .filter((drift) => !explained.has(drift))
@@ -50,7 +52,7 @@ export function boshPlanEntry(deployment: string, plan: BoshPlan) {
     blockers: plan.blockers,
     reasons: boshReasons(plan),
     unresolved: boshUnresolved(plan),
-    findings: [...causes.map((cause) => causeFinding(cause, plan)), ...faults, ...putOff, ...plan.notes],
+    findings: [...shown.map((cause) => causeFinding(cause, plan)), ...faults, ...putOff, ...plan.notes],
     plan: plan.steps.map((step) => {
       const command = boshCommandLines(step).join("\n");
       const subject = "process" in step ? step.process : step.deployment;
