@@ -34,6 +34,7 @@ export interface Situation {
 
 const stages = [
   "other-run",
+  "machines",
   "data-and-keys",
   "access",
   "host",
@@ -47,6 +48,9 @@ const stages = [
 ] as const;
 
 type Stage = (typeof stages)[number];
+
+/** BOSH cannot reach the machines, so nothing else is known about them. */
+const machineCodes = ["agents-silent", "director-certificate-expired", "zone-down"];
 
 const dataCodes = ["node-reset", "etcd-quorum-lost", "etcd-forked", "etcd-revision-went-back"];
 
@@ -77,7 +81,10 @@ export function chooseNextStep({ blockers, findings, repair, hasUnfinishedRestor
     const { severity, kind, code, where, nextStep, nextActions } = finding;
     const isRefusal = blockers.some((blocker) => blocker.reason === kind && blocker.where === where);
     if (severity === "fault" && nextStep !== undefined && !isRefusal)
-      steps.push([stageOfFault(finding), { ...knownFields({ code, nextActions }), where, nextStep }]);
+      steps.push([
+        stageOfFault(finding, repair !== undefined),
+        { ...knownFields({ code, nextActions }), where, nextStep },
+      ]);
   }
   const [, first] = steps.toSorted(([a], [b]) => stages.indexOf(a) - stages.indexOf(b))[0] ?? [];
   if (first === undefined || hasUnfinishedRestore !== true) return first;
@@ -97,6 +104,7 @@ export function isAboutData(blocker: Refusal): boolean {
 function stageOfRefusal(blocker: Refusal): Stage {
   const { reason } = blocker;
   if (reason === "node-locked") return "other-run";
+  if (machineCodes.includes(reason)) return "machines";
   if (isAboutData(blocker) || keyCodes.includes(reason)) return "data-and-keys";
   if (reason === "node-unreachable") return "access";
   if (isInconclusiveCode(reason) || reason === shellDeniedCode) return "inconclusive";
@@ -107,10 +115,11 @@ function stageOfRefusal(blocker: Refusal): Stage {
     : "refusal";
 }
 
-function stageOfFault(finding: StoredFinding): Stage {
+function stageOfFault(finding: StoredFinding, hasRepair: boolean): Stage {
   const { code, about } = finding;
   if (code === undefined) return "symptom";
   if (isInconclusiveCode(code)) return "inconclusive";
+  if (machineCodes.includes(code) && !hasRepair) return "machines";
   // A repair would fail on a full disk or with a wrong clock.
   return about === "host" && actionsOf(finding)[0]?.kind !== "up" ? "host" : "cause";
 }

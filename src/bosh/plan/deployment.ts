@@ -84,6 +84,15 @@ export function planBoshDeployment(
   return withAccepted<BoshPlan>({ ...plan, lasting: consents.lasting }, consents);
 }
 
+/** Returns the instances without a responding VM that the plan brings back. Until then, nothing can be said about their etcd. */
+export function revivedInstances({ steps, drifts }: BoshPlan): readonly string[] {
+  const changed = new Set(steps.flatMap(changedInstances).map(instanceName));
+  return drifts
+    .filter(({ isSilent, vmCid }) => isSilent || vmCid === undefined)
+    .map(({ instance }) => instanceName(instance))
+    .filter((name) => changed.has(name) || steps.some(({ kind }) => kind === "scanProblems"));
+}
+
 function diagnoseCase(declared: BoshDeploymentDeclaration, observation: BoshObservation): DiagnosedCase {
   const diagnoses = diagnoseInstances(observation);
   const causes = findCauses(declared.deployment, diagnoses, observation);

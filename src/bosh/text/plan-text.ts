@@ -32,7 +32,10 @@ export function renderBoshPlan(plan: BoshPlan, prospects: readonly EscalationPat
 }
 
 /** Renders the plan's expected duration, and the more disruptive repairs that may follow if its steps do not help. */
-export function renderOutlook(prospects: readonly EscalationPath[], plan: Pick<BoshPlan, "steps">): readonly string[] {
+export function renderOutlook(
+  prospects: readonly EscalationPath[],
+  plan: Pick<BoshPlan, "steps" | "putOff">,
+): readonly string[] {
   const duration = renderDuration(plan.steps);
   return [...renderProspects(prospects, plan), ...(duration === undefined ? [] : [duration])];
 }
@@ -78,8 +81,11 @@ function list(title: string, lines: readonly string[]): readonly string[] {
 }
 
 /** Renders the escalations that may follow the planned steps. Instances with the same escalation path share a line. */
-function renderProspects(prospects: readonly EscalationPath[], { steps }: Pick<BoshPlan, "steps">): readonly string[] {
-  if (steps.length === 0) return [];
+function renderProspects(
+  prospects: readonly EscalationPath[],
+  { steps, putOff }: Pick<BoshPlan, "steps" | "putOff">,
+): readonly string[] {
+  if (steps.length + putOff.length === 0) return [];
   const isPlanned = ({ instance }: EscalationPath) =>
     steps.flatMap(changedInstances).some((changed) => isSameInstance(changed, instance));
   const following = prospects.filter((prospect) => prospect.remedies.length !== 1 || !isPlanned(prospect));

@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import { stringify } from "yaml";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
 import { recoveryStatus, withoutRepeatedNotes } from "../../control-plane/plan/recoverability";
-import { type Audience, allWorded, worded } from "../../core/advice";
+import { type Audience, advice, allWorded, quorate, worded } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
@@ -100,13 +100,13 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
       : undefined,
   );
   writeOutputFiles(context, options, result, observations);
-  const quorate = commandName(context.env);
+  const program = commandName(context.env);
   const { restoreNote = "" } = examined;
   if (options.json === true) {
     context.stderr.write(restoreNote);
     // `node` is an alias of `where`, kept for compatibility with the first release.
     const findings = result.findings.map((finding) => ({ ...finding, node: finding.where }));
-    const restoreCommands = offers.map((offer) => restoreCommandOf(offer, quorate, nodes));
+    const restoreCommands = offers.map((offer) => restoreCommandOf(offer, program, nodes));
     const details = offers.length > 0 && { details: { ...result.details, restoreCommands } };
     context.stdout.write(renderResult({ ...result, findings, ...details }));
     return result.exitCode;
@@ -117,7 +117,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     ...(result.details?.recoverability === "recoverable"
       ? [`No obstacle to a repair${observations.length > 0 ? " or a restore of etcd" : ""} was found.\n`]
       : []),
-    ...howToRestore(offers, quorate, nodes).map(printable),
+    ...howToRestore(offers, program, nodes).map(printable),
     ...(offers.length > 0 ? [] : howToDeclare(declarable, audience.isHandWritten === true)),
     // The note overrides the advice above, so it comes last.
     ...(restoreNote === "" ? renderNextStep(result, screen) : [restoreNote]),
@@ -159,7 +159,11 @@ export async function diagnose(
   const declarable = isSupported && etcd !== undefined ? { "quorate:etcd": etcd } : undefined;
   const details = knownFields({ declarable, recoverability: recovery && recoveryStatus(recovery) });
   const seconds = (Date.now() - startedAt) / 1000;
-  const plans = isSupported ? clusters.map(({ planned }) => planned) : [];
+  const ofNodes = isSupported && seen?.revivesMaster !== true ? clusters : [];
+  const reboot = examined.isOfStack
+    ? advice`run ${quorate("up")}`
+    : advice`run ${quorate("init", "DIR", "--deployment", seen?.deployment ?? "", "--no-etcd")}, and then ${quorate("up")} there`;
+  const plans = seen?.revivesMaster ? [{ blockers: [], repair: reboot }] : ofNodes.map(({ planned }) => planned);
   const next = chooseNextStep({
     blockers: plans.flatMap(({ blockers }) => blockers),
     findings,
@@ -175,7 +179,7 @@ export async function diagnose(
     ...knownFields({ backup: oldestBackup(stored) }),
     ...(Object.keys(details).length > 0 && { details }),
   };
-  const offers = isSupported ? clusters.flatMap((cluster) => cluster.offers ?? []) : [];
+  const offers = ofNodes.flatMap((cluster) => cluster.offers ?? []);
   return { result, observations, declarable, offers };
 }
 
@@ -223,15 +227,15 @@ async function checkDeployment(
 }
 
 /** `nodes` are the node options that `doctor` was given. */
-function restoreCommandOf({ action }: RestoreOffer, quorate: string, nodes: string): string {
-  return [quorate, ...commandWords(action).map(quoteWord), nodes].join(" ");
+function restoreCommandOf({ action }: RestoreOffer, program: string, nodes: string): string {
+  return [program, ...commandWords(action).map(quoteWord), nodes].join(" ");
 }
 
-function howToRestore(offers: readonly RestoreOffer[], quorate: string, nodes: string): readonly string[] {
+function howToRestore(offers: readonly RestoreOffer[], program: string, nodes: string): readonly string[] {
   if (offers.length === 0) return [];
   return [
     "To restore etcd without a project, run the first command that applies. It shows its plan and asks before it changes anything.",
-    ...offers.flatMap((offer) => [`  ${offer.title}:`, `    ${restoreCommandOf(offer, quorate, nodes)}`]),
+    ...offers.flatMap((offer) => [`  ${offer.title}:`, `    ${restoreCommandOf(offer, program, nodes)}`]),
     "",
   ];
 }

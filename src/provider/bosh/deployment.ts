@@ -9,7 +9,7 @@ import { observeBosh } from "../../bosh/converge/observe";
 import { type BoshConvergeOptions, convergeBosh } from "../../bosh/converge/round";
 import { instanceName } from "../../bosh/deployment";
 import { thisHolder } from "../../bosh/director/pause-holder";
-import { planBoshDeployment } from "../../bosh/plan/deployment";
+import { planBoshDeployment, revivedInstances } from "../../bosh/plan/deployment";
 import { forecastEscalations } from "../../bosh/plan/escalation";
 import { renderBoshPlan, renderBoshStepLine, renderDeferred, renderOutlook } from "../../bosh/text/plan-text";
 import { type Audience, advice, allWorded, quorate } from "../../core/advice";
@@ -68,6 +68,7 @@ export function boshDeploymentResource(openBosh: OpenBosh, masters = new Masters
 
     async logPlan({ declaration, observation, plan, leftUsers, record }, context) {
       if (isNew(context)) await context.log("warning", ...leftUsers);
+      for (const name of revivedInstances(plan)) masters.revived.add(name);
       const shown = isNew(context) ? plan : { ...plan, notes: [] };
       const prospects = forecastEscalations(declaration, observation, plan);
       if (record !== undefined) {

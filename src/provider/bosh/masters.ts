@@ -21,6 +21,9 @@ export class Masters {
   /** "group/uuid" -> the name of its node. */
   private readonly names = new Map<string, string>();
 
+  /** The instances whose VMs the previewed plans bring back. */
+  readonly revived = new Set<string>();
+
   handOver(deployment: string, handover: Handover): void {
     this.handovers.set(deployment, handover);
   }
@@ -47,7 +50,12 @@ export class Masters {
     const kept = ({ recorded: { finishedHandovers } }: ResourceContext) => finishedHandovers && { finishedHandovers };
     return {
       ...type,
-      preview: async (inputs, context) => ({ ...(await type.preview(inputs, context)), ...kept(context) }),
+      preview: async (inputs, context) => {
+        const awaited = mastersOf(inputs).filter(({ instance }) => this.revived.has(instance));
+        if (awaited.length > 0) await context.log("info", "etcd is checked again once the masters' VMs are back");
+        const outputs = await type.preview(inputs, awaited.length > 0 ? withoutRefusals(context) : context);
+        return { ...outputs, ...kept(context) };
+      },
       read: async (inputs, context) => {
         for (const { node, instance } of mastersOf(inputs)) this.names.set(instance, node);
         const state = await type.read(inputs, context);
@@ -85,6 +93,23 @@ export class Masters {
     this.handovers.delete(deployment);
     return handover;
   }
+}
+
+/** The refusals would advise a restore, and keep `pulumi up` from running the repair of the VMs. */
+function withoutRefusals(context: ResourceContext): ResourceContext {
+  return {
+    ...context,
+    log: async (severity, ...messages) => (severity === "error" ? undefined : context.log(severity, ...messages)),
+    openRecord: (clock) => {
+      const record = context.openRecord(clock);
+      return (
+        record && {
+          ...record,
+          add: (entry) => record.add(entry?.kind === "ended" ? { ...entry, blockers: [] } : entry),
+        }
+      );
+    },
+  };
 }
 
 function mastersOf(inputs: JsonObject): readonly { node: string; deployment: string; instance: string }[] {

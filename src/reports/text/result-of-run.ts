@@ -36,11 +36,15 @@ export function resultOfRun({
 }: CommandRun): RunResult {
   const runs = resourceRunsOf(run).filter((resourceRun) => forgets || !isRemoved(resourceRun, run));
   const ends = runs.flatMap(({ entries }) => entries.findLast((entry) => entry.kind === "ended") ?? []);
+  const machines = machinesOf(runs);
+  const named = <Item extends { readonly where: string }>(item: Item): Item => ({
+    ...item,
+    where: machines.nameOf(item.where),
+  });
   const blockers = uniqueBy(
-    ends.flatMap((end) => end.blockers),
+    ends.flatMap((end) => end.blockers).map(named),
     ({ reason, message }) => `${reason} ${message}`,
   );
-  const machines = machinesOf(runs);
   const findings = findingsOfMachines(
     ends.flatMap((end) => end.findings),
     machines,
@@ -83,7 +87,7 @@ export function resultOfRun({
     clusters: runs.flatMap(clusterHistory),
     blockers,
     findings,
-    plan: mergePlans(ends.flatMap(({ plan }) => plan)),
+    plan: mergePlans(ends.flatMap(({ plan }) => plan)).map(named),
     steps,
     resources,
     messages,
@@ -110,7 +114,7 @@ export function resultOfRun({
     findings: [...findings, ...(isPlanned ? unusedInRun(run) : [])],
     blockers,
     ...(deferredRisks.length > 0 && { deferredRisks }),
-    ...acceptedField(acceptedInRun(run)),
+    ...acceptedField(acceptedInRun(run).map(named)),
     ...outdated,
     plan: outcome.plan,
     steps: outcome.steps,

@@ -5,7 +5,7 @@ import { observeBosh, observeFoundation } from "../../bosh/converge/observe";
 import { instanceName } from "../../bosh/deployment";
 import type { DirectorInput } from "../../bosh/director-declaration";
 import type { DiscoveredSettings } from "../../bosh/foundation";
-import { planBoshDeployment } from "../../bosh/plan/deployment";
+import { planBoshDeployment, revivedInstances } from "../../bosh/plan/deployment";
 import { directorStateFindings } from "../../bosh/plan/director-state";
 import { advice, quorate } from "../../core/advice";
 import { isRecoveryError } from "../../core/errors";
@@ -58,7 +58,8 @@ export async function diagnoseBoshDeployment(
     judged = {
       deployment,
       instances: partsOf(seen).map((part) => ({ ...part, name: nameOf(part.name) })),
-      skipped: seen.skipped ?? [],
+      skipped: (seen.skipped ?? []).map((own) => ({ ...own, name: nameOf(own.name) })),
+      revivesMaster: revivedInstances(plan).some((name) => nodeNames.has(name)),
       findings: findings.map((finding) => ({ ...finding, where: nameOf(finding.where) })),
       ...(observation.instances === undefined && { unobserved: agents }),
     };

@@ -23,6 +23,8 @@ export interface DeploymentDiagnosis {
   readonly findings: readonly Finding[];
   /** Set if some data could not be read, and that data is needed to report the deployment as healthy. */
   readonly unobserved?: { readonly what: string; readonly exitCode: number };
+  /** True if `up` would reboot or create a master's VM. That comes before any step for etcd. */
+  readonly revivesMaster?: boolean;
   /** True if the director's problem records, locks or resurrection switch could not be read. */
   readonly isPartlyRead?: boolean;
   /** For a Cloud Foundry: the clause of the verdict about its availability rules. */

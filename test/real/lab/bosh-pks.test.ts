@@ -71,7 +71,9 @@ describe("PKS masters behind a director", function () {
         await front.breakFluentd(2);
         await host(1).run(wipe);
         front.agentSays(1, "etcd", { state: "failing" });
-        expect(await expectFailure(project.preview("--expect-no-changes"))).to.contain("deferred: ");
+        expect(await expectFailure(project.preview("--expect-no-changes")))
+          .to.contain("deferred: ")
+          .and.to.contain("delete-vm");
         expect(await expectExit(project.up(), 0)).to.match(/remove member [\s\S]*delete the VM/);
         front.agentSays(1, "etcd", { state: "running" });
         await lab.waitHealthy();
