@@ -372,7 +372,8 @@ export const singles: readonly CauseFault[] = [
     name: "a cgroup driver mismatch",
     // With containerd 2, the kubelet takes the driver from the runtime.
     onlyOn: "1.33",
-    make: `sed -i 's/SystemdCgroup = false/SystemdCgroup = true/' /etc/containerd/config.toml; systemctl restart containerd; ${restart("kube-scheduler")}`,
+    // Only a new sandbox fails.
+    make: `sed -i 's/SystemdCgroup = false/SystemdCgroup = true/' /etc/containerd/config.toml; systemctl restart containerd; crictl pods -q --name kube-scheduler | xargs -r crictl stopp`,
     code: "cgroup-driver",
     says: /kubelet uses cgroupfs, but containerd uses systemd/,
   },
