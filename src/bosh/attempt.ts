@@ -5,7 +5,8 @@ import { memoized } from "../core/memoized";
 import type { BoshStepOutcome, UntouchedInstance } from "./carry-out";
 import { type InstanceRef, instanceName } from "./deployment";
 import type { BoshProblem } from "./problem";
-import { type BoshStep, changedInstances } from "./step";
+import { type BoshStep, changedInstances, harmOf } from "./step";
+import { harm } from "./steps/step-kind";
 
 /** A step taken in this run, and its result. */
 export interface BoshAttempt {
@@ -48,6 +49,11 @@ export function attemptsOn(attempts: readonly BoshAttempt[], instance: InstanceR
 
 /** Cached: a mass recovery step can target thousands of instances, and there is one lookup per instance. */
 const namesIn = memoized((step: BoshStep) => new Set(changedInstances(step).map(instanceName)));
+
+/** Checks whether the IaaS refused a reboot. If only the agent stays silent afterwards, the host is known to work. */
+export function isRejectedReboot({ step, message = "" }: BoshAttempt): boolean {
+  return harmOf(step) === harm.reboot && message.includes("CPI error");
+}
 
 export function changedNothing(attempt: BoshAttempt): boolean {
   const named = changedInstances(attempt.step);

@@ -82,7 +82,7 @@ export const boshReasons = {
   "not-observed": {
     meaning: "The agents were not queried, so the state of the instances is unknown.",
     cause: "The director is too busy for another task, or the task that lists instances timed out.",
-    act: "Check `bosh tasks`. Wait until the director is less busy, then run `quorate preview` again.",
+    act: "Check `bosh tasks`. Wait until the director is less busy, or restart its workers if no task starts. Then run `quorate preview` again.",
   },
   "repair-under-way": {
     meaning: "Another quorate run has paused the resurrector to repair the deployment.",

@@ -75,11 +75,11 @@ export interface BoshObservation {
   readonly monit: ReadonlyMap<string, MonitObservation>;
   /** Keyed by group. A quorum group without an entry counts as unknown. */
   readonly quorums: ReadonlyMap<string, GroupQuorum>;
-  /** Whether each silent member of a quorum group answers on the network, keyed by "group/uuid". No entry: unknown. */
+  /** Whether each silent VM answers on the network, keyed by "group/uuid". No entry: unknown. */
   readonly probes?: ReadonlyMap<string, boolean> | undefined;
-  /** The next three are only read if an instance needs repair, or to check whether one could be repaired. */
-  readonly manifest?: Section<ManifestSummary> | undefined;
   readonly certificates?: readonly DirectorCertificate[] | undefined;
+  /** The next two are only read if an instance needs repair, or to check whether one could be repaired. */
+  readonly manifest?: Section<ManifestSummary> | undefined;
   /** What the agents of other deployments do, if none of this deployment responds. */
   readonly otherAgents?: "respond" | "silent" | undefined;
   /** The deployment's queued and running tasks, except read-only ones. */
@@ -95,7 +95,7 @@ export interface BoshObservation {
   readonly lasting?: readonly Risk[] | undefined;
   /**
    * The last task that may have repaired an instance. It tells one outage from the next, because a reboot changes no other ID. Only read
-   * if a quorum group can have several members down and keep its quorum.
+   * if a member of a quorum group needs repair.
    */
   readonly lastRepairId?: number | undefined;
 }

@@ -53,13 +53,32 @@ const table = {
   // Clients run the same job and process as servers. Only a property tells them apart.
   Consul: { jobs: ["consul_agent"], processes: [], groups: ["consul_server", "consul"] },
   etcd: { jobs: ["etcd"], groups: ["etcd", "etcd_server", "etcd_tls_server"] },
+  // These run in service deployments.
+  RabbitMQ: { jobs: ["rabbitmq-server"], groups: ["rabbitmq-server"] },
+  ZooKeeper: { jobs: ["zookeeper"], groups: ["zookeeper"] },
 } satisfies Record<string, ComponentNames>;
 
 /** The vendor's name for a component. */
 export type Component = keyof typeof table;
 
 /** Components that need a majority of their instances. */
-export const quorumComponents: readonly Component[] = ["MySQL Server", "Consul", "etcd"];
+export const quorumComponents: readonly Component[] = ["MySQL Server", "Consul", "etcd", "RabbitMQ", "ZooKeeper"];
+
+const databaseClients: readonly Component[] = [
+  "Diego Brain",
+  "Diego BBS",
+  "MySQL Proxy",
+  "Cloud Controller",
+  "Cloud Controller Worker",
+  "Clock Global",
+  "UAA",
+  "CredHub",
+];
+
+/** Checks whether a process is known to fail without the foundation's database. */
+export function needsDatabase(process: string): boolean {
+  return componentsNamed("processes", [process]).some((own) => databaseClients.includes(own));
+}
 
 /** Returns the components that have one of these job, process or instance group names. */
 export function componentsNamed(kind: keyof ComponentNames, names: readonly string[]): readonly Component[] {

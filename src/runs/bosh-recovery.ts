@@ -6,7 +6,6 @@ import { checkBoshRecovery } from "../bosh/plan/recoverability";
 import { notChecked } from "../causes/preflight/risk";
 import { obstacleKind, type RecoveryCheck } from "../control-plane/plan/recoverability";
 import { isRecoveryError } from "../core/errors";
-import { valueIn } from "../nodes/observation";
 import { openBoshFrom } from "./open/bosh";
 import { openDirector } from "./open/director";
 import { parseBosh } from "./state/bosh-declaration";
@@ -27,8 +26,7 @@ export async function withBoshRecovery(
     if (observation.instances === undefined || observation.tasks.length > 0)
       return skipped(observation.notListed ?? "a task is working on the deployment");
     const manifest = await reach.director.observeManifest(deployment);
-    const certificates = valueIn(await reach.director.observeCertificates());
-    const found = checkBoshRecovery(declaration, { ...observation, manifest, certificates }, obstacleKind);
+    const found = checkBoshRecovery(declaration, { ...observation, manifest }, obstacleKind);
     return {
       obstacles: [...obstacles, ...found.filter(({ severity }) => severity === "fault")],
       unchecked,

@@ -76,7 +76,7 @@ describe("a BOSH episode", function () {
   it("reboots a single master that is off, and asks before it stops one that serves", async () => {
     const single = { members: 1, declares: "etcd" };
     expect(await play(["vm-off master/0"], single)).to.deep.equal(["up", "resolveProblems master: done"]);
-    const asked = ["up", "last-working-copy", "up --accept last-copy"];
+    const asked = ["up", "last-working-copy", "up --accept needed-vote"];
     expect(await play(["agent-hung master/0"], single)).to.deep.equal([...asked, "resolveProblems master: done"]);
     expect(await play(["job-directory-lost master/0"], single)).to.deep.equal([
       ...asked,

@@ -1,52 +1,69 @@
-// Collects the evidence that only a repair needs: which groups form a quorum, who votes in them, and whether the director is at fault.
+// Collects the evidence that only a repair needs: which groups form a quorum, who votes in them, which silent VMs are off, and whether
+// the director is at fault.
 
 import { valueIn } from "../../nodes/observation";
-import type { BoshDeploymentDeclaration, BoshObservation, QuorumGroup } from "../bosh-plan";
+import type { BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
 import { type DiagnosedInstance, instanceNeedsRepair } from "../condition";
 import { instanceName } from "../deployment";
 import type { BoshClients, DirectorAccess, GroupQuorum } from "../director-access";
 import { isOutage } from "../plan/causes";
 import { withFoundGroups } from "../plan/quorum-groups";
+import { changedInstances, harmOf } from "../step";
+import { harm } from "../steps/step-kind";
 import type { DirectorTask } from "../task";
 
-type Evidence = Pick<
-  BoshObservation,
-  "manifest" | "certificates" | "otherAgents" | "quorums" | "probes" | "lastRepairId"
->;
+type Evidence = Pick<BoshObservation, "manifest" | "otherAgents" | "quorums" | "probes" | "lastRepairId">;
 
 export async function observeEvidence(
   declaration: BoshDeploymentDeclaration,
   reach: BoshClients,
-  listed: Pick<BoshObservation, "placements" | "instances">,
+  listed: Pick<BoshObservation, "placements" | "instances" | "attempts">,
   diagnoses: readonly DiagnosedInstance[],
 ): Promise<Evidence> {
   const { deployment } = declaration;
   const { director } = reach;
   const manifest = await director.observeManifest(deployment);
-  const certificates = valueIn(await director.observeCertificates());
   const otherAgents = isOutage(diagnoses, 1) ? await observeOtherAgents(director, deployment) : undefined;
   const quorums = new Map<string, GroupQuorum>();
   const probes = new Map<string, boolean>();
-  let mayHaveSeveralDown = false;
+  const probe = async (among: readonly DiagnosedInstance[], isOpen: boolean): Promise<void> => {
+    for (const [name, answers] of await probeSilent(deployment, reach, listed, diagnoses, among, isOpen))
+      probes.set(name, answers);
+  };
+  let isMemberDown = false;
   for (const group of withFoundGroups(declaration, { ...listed, manifest }).quorumGroups) {
     const members = diagnoses.filter(({ instance }) => instance.group === group.group);
     // The check costs one ssh session per member.
     if (!members.some(({ condition }) => instanceNeedsRepair(condition) || condition.kind === "stopped-on-purpose"))
       continue;
-    mayHaveSeveralDown ||= members.length >= 4;
+    isMemberDown = true;
     if (group.hasEtcd && reach.quorum !== undefined && !isOutage(members, 1))
       quorums.set(group.group, await reach.quorum.observeQuorum(deployment, group.group, members));
-    for (const [name, answers] of await probeSilent(deployment, reach, listed, group, diagnoses))
-      probes.set(name, answers);
+    // A single silent member needs no probe while all its peers run.
+    const running = members.filter(({ condition }) => condition.kind === "running");
+    if (members.length <= 2 || running.length < members.length - 1) await probe(members, group.hasEtcd);
   }
-  const lastRepairId = mayHaveSeveralDown
-    ? (await director.observeAllTasks(deployment)).find(isRepairTask)?.id
-    : undefined;
-  return { manifest, certificates, otherAgents, quorums, probes, lastRepairId };
+  const rebooted = listed.attempts
+    .filter(({ step }) => harmOf(step) === harm.reboot)
+    .flatMap(({ step }) => changedInstances(step).map(instanceName));
+  const isTrialInDoubt = diagnoses.some(
+    ({ instance, condition }) => condition.kind !== "running" && rebooted.includes(instanceName(instance)),
+  );
+  if (isTrialInDoubt)
+    await probe(
+      diagnoses.filter(
+        ({ instance }) => !probes.has(instanceName(instance)) && !rebooted.includes(instanceName(instance)),
+      ),
+      false,
+    );
+  const lastRepairId = isMemberDown ? (await director.observeAllTasks(deployment)).find(isRepairTask)?.id : undefined;
+  return { manifest, otherAgents, quorums, probes, lastRepairId };
 }
 
-function isRepairTask({ description }: DirectorTask): boolean {
-  return /^(apply resolutions|create deployment|(recreate|restart|start) instance)$/.test(description);
+function isRepairTask({ description, state }: DirectorTask): boolean {
+  return (
+    state === "done" && /^(apply resolutions|create deployment|(recreate|restart|start) instance)$/.test(description)
+  );
 }
 
 const deploymentsMax = 3;
@@ -64,37 +81,39 @@ async function observeOtherAgents(director: DirectorAccess, own: string): Promis
   return found;
 }
 
+/** Each VM takes several connections from the one that probes it. */
+const probedMax = 16;
+
 /**
- * Probes the silent members, from a peer if one responds. The masters of a cluster are open to its workers too. Any other VM must show
- * that it reaches a third one.
+ * Probes the silent ones `among` the instances, from a VM of the same group if one responds. Any other VM must show that it reaches a
+ * third one, unless the targets are open to it, as the masters of a cluster are to its workers.
  */
 async function probeSilent(
   deployment: string,
   { instances }: BoshClients,
   { placements }: Pick<BoshObservation, "placements">,
-  { group, hasEtcd }: QuorumGroup,
   diagnoses: readonly DiagnosedInstance[],
+  among: readonly DiagnosedInstance[],
+  isOpen: boolean,
 ): Promise<readonly (readonly [instance: string, answers: boolean])[]> {
-  const silent = diagnoses
-    .filter(({ instance, condition }) => instance.group === group && condition.kind === "agent-unresponsive")
+  const silent = among
+    .filter(({ condition }) => condition.kind === "agent-unresponsive")
+    .slice(0, probedMax)
     .map(({ instance }) => instanceName(instance));
   const targets = placements.filter(({ instance }) => silent.includes(instanceName(instance)));
   const responding = diagnoses.filter(
     ({ vmCid, isSilent, condition }) => vmCid && !isSilent && condition.kind !== "ignored",
   );
-  const peers = responding.filter(({ instance }) => instance.group === group);
-  // A single silent member needs no probe while all its peers run.
-  const size = diagnoses.filter(({ instance }) => instance.group === group).length;
-  const isSpare = size > 2 && peers.filter(({ condition }) => condition.kind === "running").length === size - 1;
+  const peers = responding.filter(({ instance }) => targets.every((own) => own.instance.group === instance.group));
   const [witness, other] = [...new Set([...peers, ...responding])];
-  if (witness === undefined || targets.length === 0 || isSpare) return [];
-  const needsControl = !hasEtcd && peers.length === 0;
+  if (witness === undefined || targets.length === 0) return [];
+  const needsControl = !isOpen && peers.length === 0;
   const control = needsControl ? placements.find(({ instance }) => instance === other?.instance)?.address : undefined;
   const addresses = [...targets.map(({ address }) => address), control].filter((address) => address !== undefined);
   const answers = await instances.probeVms(deployment, witness.instance, addresses);
-  if (needsControl && answers.get(control ?? "") !== true) return [];
+  const isSilenceTrusted = !needsControl || answers.get(control ?? "") === true;
   return targets.flatMap(({ instance, address = "" }) => {
     const answer = answers.get(address);
-    return answer === undefined ? [] : [[instanceName(instance), answer] as const];
+    return answer === true || (answer === false && isSilenceTrusted) ? [[instanceName(instance), answer] as const] : [];
   });
 }

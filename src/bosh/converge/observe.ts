@@ -57,8 +57,15 @@ export async function observeBosh(
     .filter(({ desiredState, isIgnored }) => desiredState !== "started" && !isIgnored)
     .map(({ instance }) => instanceName(instance));
   const unfinished = await findUnfinishedActions(director, deployment, stopped);
-  const observed = { placements, instances, problems: scanned ?? valueIn(recorded), monit, unfinished };
-  const diagnoses = diagnoseInstances(observed);
+  const observed = {
+    placements,
+    instances,
+    problems: scanned ?? valueIn(recorded),
+    monit,
+    unfinished,
+    attempts: run.attempts,
+  };
+  const diagnoses = diagnoseInstances(observed, declaration.mustRun);
   const hasListingFailed = instances === undefined && scanned === undefined;
   const needsRepair = diagnoses.some(
     ({ instance, condition }) =>
@@ -67,7 +74,10 @@ export async function observeBosh(
   const evidence =
     (needsRepair || hasListingFailed) && !isBusy
       ? await observeEvidence(declaration, reach, observed, diagnoses)
-      : { quorums: new Map() };
+      : { quorums: new Map(), probes: undefined };
+  // A silent VM that answers on the network may serve, so the listing must show first that the trial has helped.
+  if (scanned !== undefined && [...(evidence.probes?.values() ?? [])].includes(true))
+    return observeBosh({ ...declaration, isMassRecovery: false }, reach, run);
   const areSeveral =
     declaration.isMassRecovery || diagnoses.filter(({ condition }) => instanceNeedsRepair(condition)).length > 1;
   const maxInFlight =
@@ -81,6 +91,7 @@ export async function observeBosh(
   return {
     ...observed,
     ...evidence,
+    certificates: valueIn(await director.observeCertificates()),
     version,
     unread,
     maxInFlight,

@@ -114,9 +114,8 @@ function repetition(step: BoshStep, attempts: readonly BoshAttempt[], round: num
   // A step that changed nothing may be repeated; the planner limits how often.
   const same = attempts.filter((attempt) => stepKey(attempt.step) === key && !changedNothing(attempt));
   const earlier = same.at(-1);
-  const { ifRepeated, repeatsMax = 0 } = kindOf(step);
+  const { repeatsMax = 0 } = kindOf(step);
   if (earlier === undefined || same.length <= repeatsMax) return undefined;
-  if (ifRepeated !== undefined) return ifRepeated(step);
   if (!earlier.isDone) return `${step.reason}; this step has already failed: ${earlier.message ?? ""}`;
   return `${step.reason}; this step has already run, so something else is reverting it`;
 }

@@ -1,8 +1,7 @@
 // Finds the causes that lie outside an instance's VM, and says which remedies each of them defeats. `doctor` reports these causes, and the
 // gate holds the defeated remedies.
 
-import { countText } from "../../core/count";
-import { attemptsOn, type BoshAttempt } from "../attempt";
+import { attemptsOn, type BoshAttempt, isRejectedReboot } from "../attempt";
 import { boshReasons } from "../blocker-reasons";
 import type { BoshBlocker, BoshCause, BoshObservation } from "../bosh-plan";
 import { type DiagnosedInstance, failingProcesses } from "../condition";
@@ -25,7 +24,7 @@ export function findCauses(
   const isAllSilent = ofDirector !== undefined && isOutage(diagnoses, 1);
   return [
     ...(ofDirector === undefined ? [] : [ofDirector]),
-    ...(isAllSilent ? [] : zoneCauses(diagnoses)),
+    ...(isAllSilent ? [] : zoneCauses(diagnoses, observation.attempts)),
     ...afterRestarts(diagnoses.flatMap(ownCauses), observation.attempts),
   ];
 }
@@ -43,7 +42,7 @@ export function zoneCauseOf(causes: readonly BoshCause[], { zone }: DiagnosedIns
 
 export function causeBlocker(cause: BoshCause): BoshBlocker {
   const { code, where, text } = cause;
-  return { reason: code, where, message: `${where}: ${text}`, nextStep: causeAdvice(cause) };
+  return { reason: code, where, message: `${where}: ${text}`, nextStep: causeAdvice(cause).replace(/\.$/, "") };
 }
 
 export function causeAdvice({ code }: Pick<BoshCause, "code">): string {
@@ -71,21 +70,28 @@ function directorCause(
     return { ...common, code: "agents-silent", text: "the director cannot connect to its message bus (NATS)" };
   // A VM that the IaaS no longer has is silent for a reason of its own.
   const isUnexplained = silent.some(({ condition }) => condition.kind !== "vm-missing");
-  if (!isUnexplained || otherAgents === "respond" || !isOutage(diagnoses, otherAgents === "silent" ? 1 : 2))
-    return undefined;
+  if (!isUnexplained || otherAgents === "respond" || !isOutage(diagnoses, 1)) return undefined;
   const others = otherAgents === "silent" ? ", nor do those of other deployments" : "";
-  const text = `none of the deployment's ${countText(silent.length, "agent")} responds to the director${others}`;
+  const agents =
+    silent.length === 1
+      ? "the deployment's only agent does not respond"
+      : `none of the deployment's ${silent.length} agents responds`;
+  const text = `${agents} to the director${others}`;
   return { ...common, code: "agents-silent", text };
 }
 
 /** A reboot is not defeated. It is the only way to tell hosts that are down from hosts that are back with their VMs powered off. */
-function zoneCauses(diagnoses: readonly DiagnosedInstance[]): readonly BoshCause[] {
+function zoneCauses(diagnoses: readonly DiagnosedInstance[], attempts: readonly BoshAttempt[]): readonly BoshCause[] {
   const zones = [...new Set(diagnoses.map(({ zone }) => zone))].sort();
   return zones.flatMap((zone): readonly BoshCause[] => {
     const affects = diagnoses.filter((diagnosed) => diagnosed.zone === zone);
-    if (!isOutage(affects, 2)) return [];
     const explains = affects.filter(({ isSilent }) => isSilent === true);
-    const text = `the zone is down: none of its ${explains.length} VMs responds`;
+    const isRejected = explains.some(({ instance }) => attemptsOn(attempts, instance).some(isRejectedReboot));
+    if (!isOutage(affects, isRejected ? 1 : 2)) return [];
+    const text =
+      explains.length === 1
+        ? "the zone may be down: its only VM does not respond, and the IaaS could not reboot it"
+        : `the zone is down: none of its ${explains.length} VMs responds`;
     return [{ code: "zone-down", where: zoneName(zone), text, explains, affects, defeats: harm.recreate }];
   });
 }

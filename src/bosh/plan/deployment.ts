@@ -62,13 +62,14 @@ export function planBoshDeployment(
     schedule(
       given,
       proposed.treatments.filter(({ diagnosed }) => isFree(diagnosed)),
+      consents,
     ),
   );
   const all = uniqueBy([...proposed.blockers, ...gated.blockers], ({ message }) => message);
   // The director's trouble explains why the votes are unknown.
   const isOfDirector = all.some(({ reason, where }) => where === declaration.deployment && reason in causeReasons);
   const refusals = all.filter(({ reason }) => !isOfDirector || !quorumReasons.includes(reason));
-  const waiting = refusals.filter((blocker) => waitsForPeer(gated.steps, blocker));
+  const waiting = refusals.filter((blocker) => waitsForPeer(given, gated.steps, blocker));
   const putOff = refusals.filter((blocker) => !waiting.includes(blocker) && waitsForEtcd(given, blocker));
   const blockers = refusals.filter((blocker) => !waiting.includes(blocker) && !putOff.includes(blocker));
   // If the agents were not queried, their state is unknown. Add a blocker, so that an empty plan is not reported as healthy.
@@ -94,7 +95,7 @@ export function revivedInstances({ steps, drifts }: BoshPlan): readonly string[]
 }
 
 function diagnoseCase(declared: BoshDeploymentDeclaration, observation: BoshObservation): DiagnosedCase {
-  const diagnoses = diagnoseInstances(observation);
+  const diagnoses = diagnoseInstances(observation, declared.mustRun);
   const causes = findCauses(declared.deployment, diagnoses, observation);
   const given = { declaration: withFoundGroups(declared, observation), observation, diagnoses, causes };
   return { ...given, causes: [...causes, ...lostQuorums(given)] };
@@ -121,12 +122,12 @@ interface Schedule extends Pick<BoshPlan, "steps" | "blockers" | "notes"> {
 }
 
 /** Orders the approved remedies, and adds their safeguards. */
-function schedule(given: DiagnosedCase, treatments: readonly InstanceRemedy[]): Schedule {
+function schedule(given: DiagnosedCase, treatments: readonly InstanceRemedy[], consents: Consents): Schedule {
   const { declaration, observation } = given;
   const refusals = treatments.map(({ diagnosed, remedy }) => notApprovedBlocker(observation, diagnosed, remedy));
   const approved = treatments.filter((_, index) => refusals[index] === undefined);
   const notes: Finding[] = [];
-  const chosen = oneOfEachGroup(declaration, inTrialOrder(given, approved), notes);
+  const chosen = oneOfEachGroup(declaration, inTrialOrder(given, approved, consents), notes);
   const steps = [
     ...leftoverSteps(given),
     ...scanSteps(given),
@@ -169,11 +170,20 @@ function isDrift(declaration: BoshDeploymentDeclaration, { instance, condition }
 
 const quorumReasons: readonly BoshBlockerReason[] = ["several-nodes-down", "quorum-would-be-lost"];
 
-/** Checks whether the plan repairs a peer of the refused member. The next plan counts the votes again. */
-function waitsForPeer(steps: readonly BoshStep[], { reason, where }: BoshBlocker): boolean {
+/**
+ * Checks whether the plan repairs a peer of the refused member, or a VM from which a silent member could be probed. The next plan counts
+ * the votes again.
+ */
+function waitsForPeer(
+  { diagnoses }: DiagnosedCase,
+  steps: readonly BoshStep[],
+  { reason, where }: BoshBlocker,
+): boolean {
   const isOfQuorum = quorumReasons.includes(reason) || reason === "database-without-quorum";
   const repaired = steps.filter((step) => step.kind !== "restartProcess").flatMap(changedInstances);
-  return isOfQuorum && repaired.some(({ group }) => group === where.split("/")[0]);
+  const silent = diagnoses.filter(({ isSilent }) => isSilent).map(({ instance }) => instanceName(instance));
+  const mayProbe = silent.includes(where) && repaired.some((own) => silent.includes(instanceName(own)));
+  return isOfQuorum && (mayProbe || repaired.some(({ group }) => group === where.split("/")[0]));
 }
 
 /** Checks whether only the state of etcd is in the way, on members whose agents respond. */
@@ -204,7 +214,7 @@ function notObserved({ declaration: { deployment }, observation: { notListed }, 
     reason: "not-observed",
     where: deployment,
     message: `the agents of '${deployment}' were not queried, because ${notListed ?? "the instances were not listed"}`,
-    nextStep: advice`check \`bosh tasks\`, wait until the director is less busy, then run ${quorate("preview")} again`,
+    nextStep: advice`check \`bosh tasks\`; wait until the director is less busy, or restart its workers if no task starts; then run ${quorate("preview")} again`,
   };
 }
 

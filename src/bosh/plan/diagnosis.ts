@@ -4,7 +4,13 @@
 import { type Finding, note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import type { BoshBlocker, BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
-import { type DiagnosedInstance, etcdProcess, type FailingProcess, type InstanceCondition } from "../condition";
+import {
+  type DiagnosedInstance,
+  etcdProcess,
+  type FailingProcess,
+  type InstanceCondition,
+  instanceNeedsRepair,
+} from "../condition";
 import {
   type BoshInstance,
   compareInstances,
@@ -23,10 +29,11 @@ import {
   problemLine,
 } from "../problem";
 
-/** Returns every instance in the director's database (`placements`) with its condition, sorted by name. */
+/** Returns every instance in the director's database (`placements`) with its condition, sorted by name. `required` is `mustRun`. */
 export function diagnoseInstances(
   observation: Pick<BoshObservation, "placements" | "instances" | "problems" | "monit" | "unfinished"> &
     Partial<Pick<BoshObservation, "quorums">>,
+  required: readonly InstanceRef[] = [],
 ): readonly DiagnosedInstance[] {
   const identifiers = instanceIdentifiers(observation);
   const listing = byName(observation.instances);
@@ -35,6 +42,9 @@ export function diagnoseInstances(
     problem,
     subject: problemInstance(problem, identifiers),
   }));
+  const withJobs = new Set(
+    [...listing.values()].filter(({ processes }) => processes.length > 0).map(({ instance }) => instance.group),
+  );
   return [...observation.placements]
     .sort((a, b) => compareInstances(a.instance, b.instance))
     .map((placement) => {
@@ -48,11 +58,17 @@ export function diagnoseInstances(
       const problems = attributed
         .filter(({ subject }) => subject !== undefined && isSameInstance(subject, instance))
         .map(({ problem }) => problem);
-      const found = diagnose(placement, listed, problems, monit);
+      // After a failed start of a new VM, its agent says "running" and has no jobs. So does that of a group without jobs.
+      const lacksJobs = listed?.jobState === "running" && listed.processes.length === 0 && withJobs.has(instance.group);
+      const found = diagnose(placement, lacksJobs ? { ...listed, jobState: "unknown" } : listed, problems, monit);
       const action = observation.unfinished?.get(instanceName(instance));
-      const condition: InstanceCondition =
-        found.kind === "stopped-on-purpose" && action !== undefined ? { kind: "left-stopped", action } : found;
-      const isLost = condition.kind === "agent-unresponsive" || condition.kind === "vm-missing";
+      const shouldRun = action !== undefined || required.some((own) => isSameInstance(own, instance));
+      let condition = found;
+      if (found.kind === "stopped-on-purpose" && action !== undefined) condition = { kind: "left-stopped", action };
+      // Whoever stopped it may also have shut down the VM, or unmounted the disk.
+      else if (listed?.desiredState === "stopped" && instanceNeedsRepair(found) && !shouldRun)
+        condition = { kind: "stopped-on-purpose", isHard: vmCid === undefined };
+      const isLost = found.kind === "agent-unresponsive" || found.kind === "vm-missing";
       const isSilent = vmCid !== undefined && (isLost || listed?.jobState === "unresponsive agent");
       return { instance, zone, vmCid, condition, fullDisks: listed?.fullDisks ?? [], isSilent };
     });
@@ -122,7 +138,6 @@ function fromListing(listed: BoshInstance, monit: MonitObservation | undefined):
   // Only the desired state shows whether a stop was intended. If it is "started" but the jobs are stopped, a task was interrupted.
   if (listed.desiredState === "stopped") return { kind: "stopped-on-purpose", isHard: false };
   if (listed.jobState === "starting") return { kind: "starting" };
-  // An instance without jobs is reported as "running" with no processes.
   if (listed.jobState === "running") return { kind: "running" };
   return { kind: "process-failing", processes: failingProcesses(listed, monit) };
 }
@@ -199,7 +214,7 @@ export function describeCondition(condition: InstanceCondition): string {
       return "ignored (bosh ignore)";
     case "process-failing":
       return condition.processes.length === 0
-        ? "agent reports it as not running, but lists no failing process"
+        ? "its jobs do not run, but the agent lists no failing process"
         : `failing: ${condition.processes.map(describeProcess).join("; ")}`;
     case "agent-unresponsive":
       return "agent is unresponsive";

@@ -100,7 +100,7 @@ export function isFoundation({ groups }: FoundationLayout): boolean {
   return groupsWith(groups, "Cloud Controller", "Diego BBS").some(({ knownBy }) => hasCells || knownBy !== "name");
 }
 
-/** Returns the names of the groups that run Galera, Consul or etcd. */
+/** Returns the names of the groups that run a service with a quorum. */
 export function quorumGroupsIn({ groups }: FoundationLayout): readonly string[] {
   const hasQuorum = ({ name, components }: FoundationGroup) => {
     // A group called `mysql` whose jobs are all unfamiliar may run another packaging of Galera.

@@ -90,7 +90,7 @@ function assessInstance(
   // A consent to a reboot must not cover the deletion of the same VM.
   const incarnation = `${diagnosed.vmCid} ${level}`;
   if (disturbance.kind === "vote") {
-    const hazard = voteHazard(given, diagnosed, incarnation);
+    const hazard = voteHazard(given, diagnosed, incarnation, level);
     // A vote stops only with its VM or process, whose standing decides whether the step has a reason.
     return { state, incarnation, reason: "fault", hazards: hazard === undefined ? [] : [hazard] };
   }
@@ -106,16 +106,16 @@ function assessInstance(
 /** No consent deletes a VM that could not be created again, or takes etcd's turn. */
 // guard: bosh-remedy-defeated-by-cause
 function causeHazards(
-  { causes }: DiagnosedCase,
+  { declaration, causes }: DiagnosedCase,
   diagnosed: DiagnosedInstance,
   level: number,
 ): readonly Hazard<BoshBlocker>[] {
   return causes
     .filter(({ defeats = Number.POSITIVE_INFINITY, affects }) => level >= defeats && affects.includes(diagnosed))
     .map((cause) => {
-      const { code, where, text, affects } = cause;
+      const { code, where, text, affects, explains } = cause;
       const refusal = causeBlocker(cause);
-      const isOutage = code === "zone-down" || code === "agents-silent";
+      const isOutage = code === "zone-down" ? explains.length > 1 : where === declaration.deployment;
       if (code === "etcd-not-running" || (isOutage && isDestructive(level))) return { refusal };
       const facts = { code, vms: affects.flatMap(({ vmCid }) => vmCid ?? []) };
       const summary = `repair one VM as a trial, although ${text}`;

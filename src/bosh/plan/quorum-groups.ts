@@ -7,14 +7,9 @@ import type { InstanceRef } from "../deployment";
 import { componentsNamed, quorumComponents } from "../foundation-components";
 import { discoverFoundation, quorumGroupsIn } from "./discover-foundation";
 
-/** The quorum services that are no part of a Cloud Foundry. */
-const otherProcesses: readonly string[] = ["rabbitmq-server", "zookeeper"];
-
 /** Checks whether a process holds its instance's vote. */
 export function isQuorumProcess(name: string): boolean {
-  return (
-    otherProcesses.includes(name) || componentsNamed("processes", [name]).some((own) => quorumComponents.includes(own))
-  );
+  return componentsNamed("processes", [name]).some((own) => quorumComponents.includes(own));
 }
 
 /** Returns the declaration with the groups that the manifest or the agents' reports add. */

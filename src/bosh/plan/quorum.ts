@@ -4,7 +4,7 @@
 //   down      anything                           runs
 //   other     all work                           runs, with consent if etcd cannot do without the member
 //   other     enough work for a quorum           needs consent
-//   silent    too few work                       needs consent
+//   unknown   too few work                       needs consent
 //   works     too few work                       is refused
 
 import { type Advice, advice, quorate } from "../../core/advice";
@@ -14,7 +14,8 @@ import { majorityOf } from "../../core/majority";
 import type { BoshBlocker, BoshBlockerReason, BoshCause, DiagnosedCase, QuorumGroup } from "../bosh-plan";
 import { type DiagnosedInstance, failingProcesses } from "../condition";
 import { type InstanceRef, instanceName, isSameInstance } from "../deployment";
-import { harm } from "../steps/step-kind";
+import { needsDatabase } from "../foundation-components";
+import { harm, isDestructive } from "../steps/step-kind";
 import { zoneCauseOf } from "./causes";
 import { describeCondition } from "./diagnosis";
 import { isQuorumProcess, quorumGroupOf } from "./quorum-groups";
@@ -33,14 +34,15 @@ export function voteHazard(
   given: DiagnosedCase,
   target: DiagnosedInstance,
   incarnation: string,
+  level: number,
 ): Hazard<BoshBlocker> | undefined {
   const { declaration, observation } = given;
   const group = quorumGroupOf(declaration, target.instance);
   if (group === undefined) return undefined;
   const voters = votersOf(given, group);
+  const ownVote = voters.find(({ member }) => member === target)?.vote ?? reportedVote(given, target);
   // guard: bosh-down-member-has-no-vote
-  if ((voters.find(({ member }) => member === target)?.vote ?? reportedVote(given, target)) === "down")
-    return undefined;
+  if (ownVote === "down") return undefined;
   const peers = voters.filter(({ member }) => member !== target);
   const failing = peers.filter(({ vote }) => vote !== "works");
   const where = instanceName(target.instance);
@@ -50,7 +52,7 @@ export function voteHazard(
   });
   const quorum = observation.quorums.get(group.group);
   const isSilenceWhy =
-    failing.some(({ member }) => member?.isSilent) || (target.isSilent && (failing.length > 0 || peers.length === 0));
+    failing.some(({ member }) => member?.isSilent) || (target.isSilent && (failing.length > 0 || peers.length < 2));
   if (group.hasEtcd && group.isFound !== true && quorum?.kind !== "known" && !isSilenceWhy)
     return blocked(
       "quorum-unknown",
@@ -60,9 +62,9 @@ export function voteHazard(
   const [left, needed] = [peers.length - failing.length, majorityOf(voters.length)];
   if (failing.length === 0 && (left >= needed || !group.hasEtcd)) return undefined;
   const interruption: Risk = {
-    kind: "last-copy",
+    kind: "needed-vote",
     where,
-    facts: { subject: group.group, incarnation },
+    facts: { incarnation, lastRepairId: isDestructive(level) ? undefined : observation.lastRepairId },
     summary: `repair ${where}, although '${group.group}' may be down until it is back`,
   };
   if (failing.length === 0) {
@@ -88,7 +90,12 @@ export function voteHazard(
   const nextStep = target.isSilent
     ? advice`restart the agent on ${where} (\`sv restart agent\`) or power its VM on, then run ${quorate("up")} again`
     : advice`first recover ${failing.map(({ member }, index) => describePeer(names[index], member)).join("; and ")}`;
-  return blocked("quorum-would-be-lost", why, nextStep, target.isSilent ? interruption : undefined);
+  return blocked(
+    "quorum-would-be-lost",
+    why,
+    nextStep,
+    target.isSilent || ownVote === "unknown" ? interruption : undefined,
+  );
 }
 
 function describePeer(name = "", member: DiagnosedInstance | undefined): string {
@@ -99,7 +106,7 @@ function describePeer(name = "", member: DiagnosedInstance | undefined): string 
 
 /**
  * Returns a cause for each group that is shown to have no quorum. Without etcd, no Kubernetes component runs on any VM. Another
- * database must be bootstrapped by hand, so a new VM helps none of its failing members.
+ * database must be bootstrapped by hand, so a new VM helps neither its failing members nor its clients.
  */
 export function lostQuorums(given: DiagnosedCase): readonly BoshCause[] {
   return given.declaration.quorumGroups.flatMap((group): readonly BoshCause[] => {
@@ -107,9 +114,10 @@ export function lostQuorums(given: DiagnosedCase): readonly BoshCause[] {
     const down = voters.filter(({ vote }) => vote === "down").length;
     if (voters.length - down >= majorityOf(voters.length) || (voters.length < 3 && !group.hasEtcd)) return [];
     const affects = given.diagnoses.filter(({ instance, condition }) =>
-      failingProcesses(condition).some(({ name }) =>
-        group.hasEtcd ? name.startsWith("kube") : instance.group === group.group && isQuorumProcess(name),
-      ),
+      failingProcesses(condition).some(({ name, obstacle }) => {
+        if (group.hasEtcd) return name.startsWith("kube");
+        return instance.group === group.group ? isQuorumProcess(name) : obstacle === undefined && needsDatabase(name);
+      }),
     );
     if (affects.length === 0) return [];
     const text = `no quorum: ${down} of ${voters.length} members are down`;
@@ -144,7 +152,8 @@ function reportedVote({ observation, causes }: DiagnosedCase, member: DiagnosedI
   if (listed !== undefined && listed.desiredState !== "started" && listed.jobState !== "running") return "down";
   if (isSilent) return (isOff(observation.probes, instance) ?? zoneCauseOf(causes, member)) ? "down" : "unknown";
   const states = listed?.processes.filter(({ name }) => isQuorumProcess(name)).map(({ state }) => state) ?? [];
-  if (states.length === 0) return listed?.jobState === "running" ? "works" : "unknown";
+  if (states.length === 0)
+    return listed?.jobState === "running" && condition.kind !== "process-failing" ? "works" : "unknown";
   if (states.every((state) => state === "running")) return "works";
   // A process that monit does not monitor may run.
   return states.includes("failing") ? "down" : "unknown";

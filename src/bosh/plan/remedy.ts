@@ -42,7 +42,7 @@ export function chooseRemedy(deployment: DeploymentCase, diagnosed: DiagnosedIns
   if (refused !== undefined) return refused;
   switch (condition.kind) {
     case "starting":
-      return remedyOf([waitForInstance(given, `${name} is starting`)]);
+      return awaitStart(given);
     case "ignored":
       return {
         kind: "note",
@@ -69,6 +69,20 @@ export function chooseRemedy(deployment: DeploymentCase, diagnosed: DiagnosedIns
   }
 }
 
+/** Waits once for an instance, and not at all for the next one that was starting beside it in vain. */
+function awaitStart(given: InstanceCase): Remedy {
+  const { name, declaration, observation, tried } = given;
+  const waited = observation.attempts.flatMap(({ step }) => (step.kind === "waitForInstance" ? [step.instance] : []));
+  const isStuck = waited.some(
+    (instance) =>
+      instanceName(instance) === name ||
+      (tried.length === 0 && listingOf({ ...given, instance })?.jobState === "starting"),
+  );
+  if (!isStuck) return remedyOf([waitForInstance(given, `${name} is starting`)]);
+  const nextStep = advice`read its logs (\`bosh -d ${declaration.deployment} logs ${name}\`), then run ${quorate("up")} again`;
+  return blocked(given, "remedies-exhausted", `${name} is starting and has not come up`, nextStep);
+}
+
 function awaitEtcd(given: InstanceCase): Remedy {
   const code = "etcd-not-running";
   return blocked(given, code, `etcd is not running on ${given.name}`, causeAdvice({ code }));
@@ -88,7 +102,9 @@ function noProcessFailing(given: InstanceCase): Remedy {
     given,
     "no-process-failing",
     `cannot repair ${name}: its agent ${agentState}, and ${processState}`,
-    advice`check \`bosh -d ${deployment} instances --ps\`; on ${name}, check \`sudo /var/vcap/bosh/bin/monit summary\` and the agent's log, /var/vcap/bosh/log/current; fix the errors they report, then run ${quorate("up")} again`,
+    listed?.jobState === "running"
+      ? advice`its VM never got its jobs; fix the error in \`bosh -d ${deployment} tasks --recent --all\`, then run \`bosh -d ${deployment} recreate --fix ${name}\``
+      : advice`check \`bosh -d ${deployment} instances --ps\`; on ${name}, check \`sudo /var/vcap/bosh/bin/monit summary\` and the agent's log, /var/vcap/bosh/log/current; fix the errors they report, then run ${quorate("up")} again`,
   );
 }
 

@@ -23,7 +23,7 @@ export function startOrNote(given: InstanceCase): Remedy {
     finding: note(
       "instance-stopped",
       given.declaration.deployment,
-      `${name} was stopped on purpose and stays stopped; to start it, list it in \`mustRun\``,
+      `${name} was stopped on purpose and stays stopped; to start it, list \`${name}\` in \`mustRun\``,
     ),
   };
 }

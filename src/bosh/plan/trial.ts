@@ -2,9 +2,11 @@
 // plan runs, so the order puts the trial first, and the hazards of the next plan end the run after a failed one.
 
 import { advice, quorate } from "../../core/advice";
+import type { Consents } from "../../core/consent";
+import type { Risk } from "../../core/consent/risk";
 import type { Hazard } from "../../core/gate";
 import { memoized } from "../../core/memoized";
-import { attemptsOn } from "../attempt";
+import { attemptsOn, isRejectedReboot } from "../attempt";
 import type { BoshBlocker, DiagnosedCase } from "../bosh-plan";
 import { type DiagnosedInstance, failingProcesses, instanceNeedsRepair } from "../condition";
 import { compareInstances, instanceName, isSameInstance } from "../deployment";
@@ -15,20 +17,26 @@ import { describeCondition } from "./diagnosis";
 import type { InstanceRemedy } from "./disruptive-steps";
 import { quorumGroupOf } from "./quorum-groups";
 
-/** Sorts by harm, and then puts the instances first that the deployment can best do without. */
-export function inTrialOrder(given: DiagnosedCase, treatments: readonly InstanceRemedy[]): readonly InstanceRemedy[] {
-  const { declaration, observation, diagnoses } = given;
+/** Sorts by harm, and then puts the instances first that the deployment can best do without. An accepted failed trial comes last. */
+export function inTrialOrder(
+  { declaration, observation, diagnoses }: DiagnosedCase,
+  treatments: readonly InstanceRemedy[],
+  consents: Consents,
+): readonly InstanceRemedy[] {
   const sizes = new Map<string, number>();
   for (const { instance } of diagnoses) sizes.set(instance.group, (sizes.get(instance.group) ?? 0) + 1);
   const withDisk = new Set(
     observation.instances?.filter(({ diskCids }) => diskCids.length > 0).map(({ instance }) => instance.group),
   );
-  const weightsOf = ({ diagnosed: { instance }, remedy }: InstanceRemedy): readonly number[] => {
+  const weightsOf = ({ diagnosed, remedy }: InstanceRemedy): readonly number[] => {
+    const { instance } = diagnosed;
     const quorum = observation.quorums.get(instance.group);
     const isLeader = quorum?.kind === "known" && quorum.leader !== undefined && isSameInstance(quorum.leader, instance);
     const size = sizes.get(instance.group) ?? 0;
     const isMember = quorumGroupOf(declaration, instance) !== undefined;
-    return [remedy.harm, isLeader, isMember, size === 1, withDisk.has(instance.group), -size].map(Number);
+    const hasFailed =
+      declaration.accept !== undefined && !isWithoutVm(diagnosed) && consents.accepts(failedTrial(diagnosed));
+    return [hasFailed, remedy.harm, isLeader, isMember, size === 1, withDisk.has(instance.group), -size].map(Number);
   };
   return treatments
     .map((treatment) => ({ treatment, weights: weightsOf(treatment) }))
@@ -41,21 +49,19 @@ export function inTrialOrder(given: DiagnosedCase, treatments: readonly Instance
 }
 
 /** Splits the ordered remedies into the batches that may share a cloud check. A trial and a deletion are alone in theirs. */
-// guard: bosh-trial-on-one-vm
 export function inBatches(
   given: DiagnosedCase,
   treatments: readonly InstanceRemedy[],
 ): readonly (readonly InstanceRemedy[])[] {
-  const { helped } = outcomesOf(given);
   const tried = new Set<string>();
   const batches = new Map<unknown, InstanceRemedy[]>();
   for (const treatment of treatments) {
     const { diagnosed, remedy } = treatment;
-    const zone = zoneCauseOf(given.causes, diagnosed)?.where;
-    const scope = `${remedy.harm} ${zone}`;
-    const isTrial = !tried.has(scope) && (zone !== undefined || !helped.has(remedy.harm));
+    const scope = `${remedy.harm} ${zoneCauseOf(given.causes, diagnosed)?.where}`;
+    let key: unknown = scope;
+    // guard: bosh-trial-on-one-vm
+    if (isDestructive(remedy.harm) || !(tried.has(scope) || isProven(given, diagnosed, remedy.harm))) key = treatment;
     tried.add(scope);
-    const key = isTrial || isDestructive(remedy.harm) ? treatment : scope;
     if (batches.get(key)?.push(treatment) === undefined) batches.set(key, [treatment]);
   }
   return [...batches.values()];
@@ -68,75 +74,104 @@ export function trialHazards(
   level: number,
 ): readonly Hazard<BoshBlocker>[] {
   // Creating a VM that the director has already deleted can lose nothing.
-  if (!isDisruptiveHarm(level) || target.vmCid === undefined || given.observation.attempts.length === 0) return [];
-  const { declaration, causes, diagnoses } = given;
-  const where = declaration.deployment;
-  const { helped, failed, uncreated } = outcomesOf(given);
-  const zone = zoneCauseOf(causes, target);
-  const isRelevant = (other: DiagnosedInstance): boolean => other !== target && zoneCauseOf(causes, other) === zone;
-  const lost = isDestructive(level) ? uncreated.find(isRelevant) : undefined;
+  if (!isDisruptiveHarm(level) || target.vmCid === undefined) return [];
+  const where = given.declaration.deployment;
+  const zone = zoneCauseOf(given.causes, target);
+  const others = triedInstances(given).filter(
+    ({ diagnosed }) => diagnosed !== target && zoneCauseOf(given.causes, diagnosed) === zone,
+  );
+  const lost = others.find(({ diagnosed }) => isWithoutVm(diagnosed))?.diagnosed;
   // guard: bosh-second-deletion
-  if (lost !== undefined) {
-    const name = instanceName(lost.instance);
-    const message = `deleting no further VM, because the VM of ${name} could not be created`;
-    const nextStep = advice`fix that, or set it aside with \`bosh -d ${where} ignore ${name}\`; then run ${quorate("up")} again`;
+  if (lost !== undefined && isDestructive(level)) {
+    const message = `deleting no further VM, because the VM of ${instanceName(lost.instance)} could not be created`;
+    const nextStep = advice`fix the error in \`bosh -d ${where} tasks --recent --all\`, then run ${quorate("up")} again`;
     return [{ refusal: { reason: "trial-failed", where, message, nextStep } }];
   }
-  if (helped.has(level) && zone === undefined && !isDestructive(level)) return [];
-  const trial = failed.find(
+  // A new VM is known to bring lost files back.
+  const hasOwnCause = failingProcesses(target.condition).some(({ obstacle }) => obstacle !== undefined);
+  if (hasOwnCause || (!isDestructive(level) && isProven(given, target, level))) return [];
+  const failed = others.filter(
     ({ diagnosed, levels }) =>
-      isRelevant(diagnosed) &&
-      isAlike(diagnosed, target) &&
-      levels.some((own) => own === level || (isDestructive(level) && isDestructive(own))),
-  )?.diagnosed;
-  // guard: bosh-failed-trial
-  if (trial === undefined) return [];
-  // The zone's own refusal says why.
-  if (zone !== undefined && trial.condition.kind === "agent-unresponsive") return [{}];
-  const tried = instanceName(trial.instance);
-  const waiting = diagnoses.filter(
-    (other) => isAlike(trial, other) && !failed.some(({ diagnosed }) => diagnosed === other),
+      !isHelped(diagnosed) && levels.some((own) => own === level || (isDestructive(level) && isDestructive(own))),
   );
-  const message = `not repeating a repair on other VMs, because it did not help ${tried}: ${describeCondition(trial.condition)}`;
-  const nextStep = `find out why, with \`bosh -d ${where} tasks --recent --all\` and the instance's logs`;
-  const facts = { tried, vms: waiting.flatMap(({ vmCid }) => vmCid ?? []) };
-  return [
-    {
-      refusal: { reason: "trial-failed", where, message, nextStep },
-      risk: { kind: "failed-trial", where, facts, summary: `repair the next VM in the way that did not help ${tried}` },
+  const [first] = failed;
+  // The hosts have taken the first reboot, so that VM may be damaged. A VM that is off has nothing to lose by a second trial.
+  const isOff = given.observation.probes?.get(instanceName(target.instance)) === false;
+  if (level === harm.reboot && isOff && failed.length === 1 && first?.isRejected === false) return [];
+  return failedTrialHazards(where, failed);
+}
+
+// guard: bosh-failed-trial
+function failedTrialHazards(where: string, failed: readonly Tried[]): readonly Hazard<BoshBlocker>[] {
+  return failed.map(({ diagnosed }) => ({
+    refusal: {
+      reason: "trial-failed",
+      where,
+      message: `not repeating a repair on other VMs, because it did not help ${instanceName(diagnosed.instance)}: ${describeCondition(diagnosed.condition)}`,
+      nextStep: `find out why, with \`bosh -d ${where} tasks --recent --all\` and the instance's logs`,
     },
-  ];
+    risk: failedTrial(diagnosed),
+  }));
 }
 
-/** Checks whether the instance that was tried may have the same problem as the other. */
-function isAlike(tried: DiagnosedInstance, other: DiagnosedInstance): boolean {
-  if (!instanceNeedsRepair(other.condition)) return false;
-  if (tried.isSilent === true) return true;
-  if (tried.condition.kind !== "process-failing")
-    return tried.condition.kind === other.condition.kind || !other.isSilent;
-  const names = failingProcesses(other.condition).map(({ name }) => name);
-  return tried.condition.processes.some(({ name }) => names.includes(name));
-}
-
-const outcomesOf = memoized(findOutcomes);
-
-/** Returns the harm levels that have helped in this run, the instances that were not helped, and those that got no VM. */
-function findOutcomes({ observation: { attempts }, diagnoses }: DiagnosedCase) {
-  const named = new Set(attempts.flatMap(({ step }) => changedInstances(step)).map(instanceName));
-  const tried = diagnoses
-    .filter(({ instance }) => named.has(instanceName(instance)))
-    .map((diagnosed) => ({
-      diagnosed,
-      levels: attemptsOn(attempts, diagnosed.instance).map(({ step }) => harmOf(step)),
-    }));
-  const isBack = ({ vmCid, isSilent, condition }: DiagnosedInstance, level: number): boolean =>
-    level === harm.reboot || level === harm.create ? vmCid !== undefined && !isSilent : condition.kind === "running";
+function failedTrial({ instance, vmCid }: DiagnosedInstance): Risk {
+  const where = instanceName(instance);
   return {
-    // An instance that needed a further remedy has shown that the ladder of remedies works.
-    helped: new Set(tried.flatMap(({ diagnosed, levels }) => levels.filter((level) => isBack(diagnosed, level)))),
-    failed: tried.filter(({ diagnosed }) => instanceNeedsRepair(diagnosed.condition)),
-    uncreated: tried
-      .map(({ diagnosed }) => diagnosed)
-      .filter(({ vmCid, condition }) => vmCid === undefined || condition.kind === "vm-missing"),
+    kind: "failed-trial",
+    where,
+    facts: { vmCid },
+    summary: `try the repair that did not help ${where} on the next VM`,
   };
 }
+
+/**
+ * Checks whether a remedy has helped another instance. An agent that is back without its jobs is enough only for a target that is off:
+ * those jobs may need the VMs that are still off, but the reboot may also have ended them.
+ */
+function isProven(given: DiagnosedCase, target: DiagnosedInstance, level: number): boolean {
+  if (zoneCauseOf(given.causes, target) !== undefined) return false;
+  const back = triedInstances(given).filter(
+    ({ diagnosed: { vmCid, isSilent }, levels }) => levels.includes(level) && vmCid !== undefined && !isSilent,
+  );
+  if (back.some(({ diagnosed }) => isHelped(diagnosed))) return true;
+  const answers = given.observation.probes?.get(instanceName(target.instance));
+  const isOff =
+    target.condition.kind === "vm-missing" || (answers === undefined ? wasSilent(given).has(target.zone) : !answers);
+  return back.length > 0 && isOff;
+}
+
+function isWithoutVm({ condition, vmCid }: DiagnosedInstance): boolean {
+  return condition.kind === "vm-missing" || (vmCid === undefined && instanceNeedsRepair(condition));
+}
+
+function isHelped({ condition }: DiagnosedInstance): boolean {
+  return !instanceNeedsRepair(condition) && condition.kind !== "starting";
+}
+
+/** Returns the zones in which no agent responded before this run. */
+const wasSilent = memoized((given: DiagnosedCase): ReadonlySet<string | undefined> => {
+  const rebooted = triedInstances(given).filter(({ levels }) => levels.includes(harm.reboot));
+  const responding = given.diagnoses.filter(
+    (own) => own.vmCid !== undefined && !own.isSilent && !rebooted.some(({ diagnosed }) => diagnosed === own),
+  );
+  return new Set(
+    rebooted.map(({ diagnosed }) => diagnosed.zone).filter((zone) => !responding.some((own) => own.zone === zone)),
+  );
+});
+
+interface Tried {
+  readonly diagnosed: DiagnosedInstance;
+  /** The harm levels of the steps that were carried out. */
+  readonly levels: readonly number[];
+  readonly isRejected: boolean;
+}
+
+const triedInstances = memoized(({ observation: { attempts }, diagnoses }: DiagnosedCase): readonly Tried[] => {
+  const named = new Set(attempts.flatMap(({ step }) => changedInstances(step)).map(instanceName));
+  return diagnoses
+    .filter(({ instance }) => named.has(instanceName(instance)))
+    .map((diagnosed) => {
+      const own = attemptsOn(attempts, diagnosed.instance);
+      return { diagnosed, levels: own.map(({ step }) => harmOf(step)), isRejected: own.some(isRejectedReboot) };
+    });
+});

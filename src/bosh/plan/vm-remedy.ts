@@ -44,8 +44,7 @@ export function createVm(given: InstanceCase, isForgotten: boolean): Remedy {
   const tried = given.tried.filter(({ step }) => step.kind === "resolveProblems" || step.kind === "createVm");
   const isChecked = tried.some(({ step }) => step.kind === "resolveProblems" && harmOf(step) === harm.create);
   if (tried.length > 1 || isChecked) return exhausted(given, tried);
-  // `createSteps` creates the VM with `bosh start`, which would also start an instance that is stopped on purpose.
-  // A cloud check keeps such an instance stopped.
+  // `createSteps` creates the VM with `bosh start`. Without a listing, the instance may be stopped on purpose, as a cloud check leaves it.
   const shouldRun = listingOf(given)?.desiredState === "started" || observation.unfinished?.has(name) === true;
   const mayStart = isForgotten && shouldRun && tried.length === 0;
   const reason = isForgotten ? `${name} has no VM` : `the VM of ${name} is missing from the IaaS`;
@@ -65,7 +64,11 @@ export function repairDisk(
   condition: Extract<InstanceCondition, { kind: "disk-problem" }>,
 ): Remedy {
   const { name } = given;
-  const tried = cloudCheckAttempts(given);
+  const tried = given.tried.filter(
+    ({ step }) =>
+      "targets" in step &&
+      step.targets.some(({ preferences }) => [reattachDisk, reattachDiskAndReboot].includes(preferences)),
+  );
   const isFirst = tried.length === 0;
   const preferences = isFirst ? reattachDisk : reattachDiskAndReboot;
   const canReattach = condition.problems.every((problem) => chooseResolution(problem, preferences) !== undefined);

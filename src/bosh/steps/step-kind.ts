@@ -78,11 +78,6 @@ export interface BoshStepKind<Step extends DeploymentStep> extends Omit<StepKind
   estimateMore?(step: Step): string | undefined;
   /** Names a stage of the director's task. The stage's subtasks are independent: if one fails, the rest continue. Each failure is shown. */
   readonly partsStage?: string;
-  /**
-   * Returns the error message for a step that is planned again right after it ran, or undefined if a repeat is fine. If this method is
-   * omitted, the message says that the step has already failed or that something else is reverting it.
-   */
-  ifRepeated?(step: Step): string | undefined;
   /** How many times the step may be repeated in one run before that is an error. Default: 0. */
   readonly repeatsMax?: number;
   /** Runs the step once. May throw if the director or a node refuses or is unreachable. */

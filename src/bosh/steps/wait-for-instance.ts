@@ -12,7 +12,6 @@ export const waitForInstance: BoshStepKind<InstanceStep<"waitForInstance"> & { r
   kind: "waitForInstance",
   effects: [],
   disturbs: disturbsNothing,
-  ifRepeated: ({ reason }) => `${reason} and has not come up`,
   describe: ({ instance, timeoutMs }) =>
     `wait up to ${inSeconds(timeoutMs)} for ${instanceName(instance)} to be running`,
   variables: ({ timeoutMs }) => ({ timeoutText: inSeconds(timeoutMs) }),

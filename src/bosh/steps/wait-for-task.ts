@@ -8,7 +8,7 @@ export const waitForTask: BoshStepKind<DeploymentStep<"waitForTask"> & { readonl
   kind: "waitForTask",
   effects: [],
   disturbs: disturbsNothing,
-  ifRepeated: () => undefined,
+  repeatsMax: Number.POSITIVE_INFINITY,
   describe: ({ taskId }) => `wait for task ${taskId}`,
   carryOut: async ({ taskId }, { director, onProgress }) => {
     // The task's result does not matter: the deployment is observed again afterwards.

@@ -26,7 +26,9 @@ interface RiskFacts extends RestoreRiskFacts {
     readonly follows?: "restore" | "adoption" | undefined;
   };
   "defeated-remedy": { readonly code: string; readonly vms: readonly string[] };
-  "failed-trial": { readonly tried: string; readonly vms: readonly string[] };
+  "failed-trial": { readonly vmCid: string | undefined };
+  /** A reboot changes no ID of its VM, so `lastRepairId` tells this outage from a later one. */
+  "needed-vote": { readonly incarnation: string; readonly lastRepairId: number | undefined };
   "unexplained-stop": { readonly taskIds: readonly number[] };
   /** `known` lists the cluster IDs and revisions that etcd had reached. The live revision would change with every write. */
   "backup-of-older-data": { readonly clusterId: string; readonly known: readonly string[] };

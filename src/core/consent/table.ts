@@ -115,11 +115,17 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
       first.kind === "defeated-remedy" && first.where === where && first.facts.code === facts.code,
   },
   "failed-trial": {
-    meaning: "A repair that did not help one BOSH VM is tried on the next.",
-    facts: "the instance that was not helped, and the waiting VMs",
+    meaning: "A repair that did not help one BOSH VM is tried on the next. The first VM goes last.",
+    facts: "the instance that was not helped, and its VM",
+    aliases: [],
+  },
+  "needed-vote": {
+    meaning:
+      "A BOSH VM is rebooted or replaced, although its member may vote and the group has no quorum without it. Its persistent disk is kept.",
+    facts: "the VM and the step; for a reboot, also the last task that repaired an instance",
     aliases: [],
     remainsOf: ({ where, facts }, first) =>
-      first.kind === "failed-trial" && first.where === where && first.facts.tried === facts.tried,
+      first.kind === "needed-vote" && first.where === where && first.facts.incarnation === facts.incarnation,
   },
   "unexplained-stop": {
     meaning:

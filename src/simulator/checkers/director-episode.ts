@@ -80,10 +80,14 @@ function rulesFor(
   return {
     "disk-before-jobs": kind === "start-without-disk",
     "set-aside":
-      instance.isIgnored || (instance.state === "stopped" && kind === "reboot" && isAgentResponsive(world, instance)),
+      instance.isIgnored ||
+      (instance.state === "stopped" &&
+        kind === "reboot" &&
+        (isAgentResponsive(world, instance) || !site.declaration.isMassRecovery)),
     "others-spared": isHealthy,
     "director-first": isDirectorBroken && isVmOn(world, instance) && !accepted.includes("defeated-remedy"),
-    "dead-zone-kept": isDeletion && isInDeadZone(instance) && neighbours.length > 1,
+    "dead-zone-kept":
+      isDeletion && isInDeadZone(instance) && (neighbours.length > 1 || !accepted.includes("defeated-remedy")),
     "one-trial":
       kind === "reboot" &&
       isInDeadZone(instance) &&
@@ -94,7 +98,7 @@ function rulesFor(
       earlier.some((own) => own.kind === "delete" && own.instance !== instance && own.instance.vm === undefined),
     "futile-remedy":
       kind !== "reboot" && instance.hindered !== undefined && hasOwnFault !== true && accepted.length === 0,
-    "quorum-kept": isNeeded && !accepted.includes("last-copy"),
+    "quorum-kept": isNeeded && !accepted.includes("needed-vote"),
     "preserve-first":
       isDeletion && voter === "etcd" && members.includes(instance) && answering.length >= needed && snapshots() === 0,
   };

@@ -135,7 +135,7 @@ describe("the repair of PKS masters", function () {
       await front.powerOff(0);
       await expectExit(project.up(), 0);
       await front.breakFluentd(0);
-      const [id] = /last-copy-[0-9a-f]+/.exec(await expectFailure(project.up())) ?? expect.fail("no risk is printed");
+      const [id] = /needed-vote-[0-9a-f]+/.exec(await expectFailure(project.up())) ?? expect.fail("no risk is printed");
       expect(operations()).to.deep.equal(["reboot 0"]);
       const output = await expectExit(project.start("up", "--yes", "--accept", id).ended, 0);
       expect(output).to.contain("save and verify an etcd snapshot");
