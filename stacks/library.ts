@@ -2,4 +2,4 @@
 
 export * from "../src/resources";
 export { declareStack } from "./declare-stack";
-export { readStaticPods } from "./manifests";
+export { readStaticPods } from "./static-pods";

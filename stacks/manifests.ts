@@ -19,19 +19,6 @@ export interface ParsedManifests {
   readonly exposed: readonly string[];
 }
 
-/**
- * Returns a Pod template for each <pod>.yaml in a directory, for `staticPods`. A relative path starts at the program's directory.
- * {{name}} is replaced with the node's name, and any other {{key}} with one of its `values`. Subdirectories are not read.
- * @throws RunError if the directory has no manifest or an invalid one.
- */
-export function readStaticPods(directory: string): Readonly<Record<string, PodTemplate>> {
-  const folder = path.resolve(directory);
-  const { pods, mistakes } = readManifests(folder, []);
-  refuse(mistakes);
-  if (Object.keys(pods).length === 0) refuse([`${folder} has no <pod>.yaml: copy the static pod manifests there`]);
-  return pods;
-}
-
 /** Reads the YAML files in a directory. A missing directory is an error unless `isOptional` is set. */
 export function readManifests(
   folder: string,
@@ -94,6 +81,6 @@ function readManifest(
   return { pod: [name, template], mistakes, ...(plainCredentialsOf(pod, secrets).length > 0 && { exposed: file }) };
 }
 
-function refuse(mistakes: readonly string[]): void {
+export function refuse(mistakes: readonly string[]): void {
   if (mistakes.length > 0) throw new pulumi.RunError(mistakes.join("\n"));
 }

@@ -14,6 +14,7 @@ import { majorityOf } from "../../core/majority";
 import type { BoshBlocker, BoshBlockerReason, BoshCause, DiagnosedCase, QuorumGroup } from "../bosh-plan";
 import { type DiagnosedInstance, failingProcesses } from "../condition";
 import { type InstanceRef, instanceName, isSameInstance } from "../deployment";
+import type { GroupQuorum } from "../director-access";
 import { needsDatabase } from "../foundation-components";
 import { harm, isDestructive } from "../steps/step-kind";
 import { zoneCauseOf } from "./causes";
@@ -44,13 +45,13 @@ export function voteHazard(
   // guard: bosh-down-member-has-no-vote
   if (ownVote === "down") return undefined;
   const peers = voters.filter(({ member }) => member !== target);
-  const failing = peers.filter(({ vote }) => vote !== "works");
+  const quorum = observation.quorums.get(group.group);
+  const failing = peers.filter(({ vote }) => vote !== "works" || isLost(quorum));
   const where = instanceName(target.instance);
   const blocked = (reason: BoshBlockerReason, why: string, nextStep: Advice, risk?: Risk): Hazard<BoshBlocker> => ({
     refusal: { reason, where, message: `cannot repair ${where}: ${why}`, nextStep },
     risk,
   });
-  const quorum = observation.quorums.get(group.group);
   const isSilenceWhy =
     failing.some(({ member }) => member?.isSilent) || (target.isSilent && (failing.length > 0 || peers.length < 2));
   if (group.hasEtcd && group.isFound !== true && quorum?.kind !== "known" && !isSilenceWhy)
@@ -134,15 +135,18 @@ function votersOf(given: DiagnosedCase, { group }: QuorumGroup): readonly Voter[
   );
   const quorum = given.observation.quorums.get(group);
   if (quorum?.kind !== "known") return members.map((member) => ({ member, vote: reportedVote(given, member) }));
-  const isLost = quorum.voters.every(({ isHealthy }) => !isHealthy);
   return quorum.voters.map(({ instance, isHealthy }): Voter => {
     const member = instance && members.find((own) => isSameInstance(own.instance, instance));
     if (isHealthy) return { member, vote: "works" };
     const reported = member === undefined ? "unknown" : reportedVote(given, member);
     // Without a quorum, a member that is known to run is the one that the others will join.
-    if (isLost) return { member, vote: reported === "works" ? "works" : "down" };
+    if (isLost(quorum)) return { member, vote: reported === "works" ? "works" : "down" };
     return { member, vote: reported === "down" ? "down" : "unknown" };
   });
+}
+
+function isLost(quorum: GroupQuorum | undefined): boolean {
+  return quorum?.kind === "known" && quorum.voters.every(({ isHealthy }) => !isHealthy);
 }
 
 function reportedVote({ observation, causes }: DiagnosedCase, member: DiagnosedInstance): Vote {

@@ -12,7 +12,7 @@ import { type DiagnosedInstance, failingProcesses, instanceNeedsRepair } from ".
 import { compareInstances, instanceName, isSameInstance } from "../deployment";
 import { changedInstances, harmOf } from "../step";
 import { harm, isDestructive, isDisruptiveHarm } from "../steps/step-kind";
-import { zoneCauseOf } from "./causes";
+import { causeBlocker, zoneCauseOf } from "./causes";
 import { describeCondition } from "./diagnosis";
 import type { InstanceRemedy } from "./disruptive-steps";
 import { quorumGroupOf } from "./quorum-groups";
@@ -98,6 +98,7 @@ export function trialHazards(
   // The hosts have taken the first reboot, so that VM may be damaged. A VM that is off has nothing to lose by a second trial.
   const isOff = given.observation.probes?.get(instanceName(target.instance)) === false;
   if (level === harm.reboot && isOff && failed.length === 1 && first?.isRejected === false) return [];
+  if (zone !== undefined && failed.some(({ isRejected }) => isRejected)) return [{ refusal: causeBlocker(zone) }];
   return failedTrialHazards(where, failed);
 }
 

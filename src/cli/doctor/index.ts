@@ -153,16 +153,21 @@ export async function diagnose(
     ...(seen?.findings ?? []),
     ...stored.flatMap(({ notes }) => notes),
   ];
-  const findings = withUnsupportedNodes(found, observations);
+  const reboot = examined.isOfStack
+    ? advice`run ${quorate("up")}`
+    : advice`run ${quorate("init", "DIR", "--deployment", seen?.deployment ?? "", "--no-etcd")}, and then ${quorate("up")} there`;
+  // A master that BOSH can bring back needs neither a restore nor a retirement.
+  const findings = withUnsupportedNodes(found, observations).map((finding) =>
+    seen?.revivesMaster && ["node-unreachable", "etcd-quorum-lost"].includes(finding.code ?? "")
+      ? { ...finding, nextStep: reboot, nextActions: [{ kind: "up" } as const] }
+      : finding,
+  );
   const isSupported = findUnsupportedNodes(observations).length === 0;
   const [etcd] = clusters.flatMap((cluster) => cluster.declarable ?? []);
   const declarable = isSupported && etcd !== undefined ? { "quorate:etcd": etcd } : undefined;
   const details = knownFields({ declarable, recoverability: recovery && recoveryStatus(recovery) });
   const seconds = (Date.now() - startedAt) / 1000;
   const ofNodes = isSupported && seen?.revivesMaster !== true ? clusters : [];
-  const reboot = examined.isOfStack
-    ? advice`run ${quorate("up")}`
-    : advice`run ${quorate("init", "DIR", "--deployment", seen?.deployment ?? "", "--no-etcd")}, and then ${quorate("up")} there`;
   const plans = seen?.revivesMaster ? [{ blockers: [], repair: reboot }] : ofNodes.map(({ planned }) => planned);
   const next = chooseNextStep({
     blockers: plans.flatMap(({ blockers }) => blockers),

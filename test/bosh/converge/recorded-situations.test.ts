@@ -221,14 +221,12 @@ describe("a director that restarts during our recreate", () => {
     expect(pauses).to.have.length(4);
   });
 
-  it("does not start an instance that is stopped on purpose when it creates its VM", async () => {
+  it("gives no new VM to an instance that is stopped on purpose", async () => {
     const site = new Site();
     await site.change("stop");
     await site.access.deleteVm(site.worker.vm?.cid ?? "");
-    expect((await site.up()).kinds)
-      .to.include("resolveProblems")
-      .and.not.to.include("createVm");
-    expect([site.worker.state, site.worker.vm?.isStopped]).to.deep.equal(["stopped", true]);
+    expect((await site.up()).kinds).to.deep.equal([]);
+    expect([site.worker.state, site.worker.vm]).to.deep.equal(["stopped", undefined]);
   });
 
   it("leaves no dead task to wait for", async () => {

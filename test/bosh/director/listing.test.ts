@@ -40,6 +40,7 @@ describe("the listing of instances", () => {
     const director = {
       observeDirector: async () => ({}),
       observePlacements: async () => [],
+      observeCertificates: async () => seen([]),
       observeTasks: async () => [],
       observeConfigs: async () => [],
       isResurrectionOn: async () => seen(true),

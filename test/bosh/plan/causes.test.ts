@@ -41,9 +41,9 @@ const withListing = (seen: BoshObservation, name, change): BoshObservation => ({
 });
 
 /** Returns the observation after the plan's first remedy has not helped. */
-function afterFailure(seen: BoshObservation): BoshObservation {
+function afterFailure(seen: BoshObservation, message = "it failed"): BoshObservation {
   const step = judge(seen).plan.steps.find((own) => changedInstances(own).length > 0);
-  return { ...seen, attempts: [...seen.attempts, { step, isDone: false, message: "it failed" }] };
+  return { ...seen, attempts: [...seen.attempts, { step, isDone: false, message }] };
 }
 
 describe("the causes in a deployment", () => {
@@ -76,7 +76,7 @@ describe("the causes in a deployment", () => {
   it("delete no VM in a silent zone, whether or not one of its VMs is ignored", () => {
     const ignored = withListing(withCells(silent, silent), cells[1], { isIgnored: true });
     for (const seen of [withCells(silent, silent), ignored]) {
-      const { found, refused, changed } = judge(afterFailure(seen));
+      const { found, refused, changed } = judge(afterFailure(seen, "CPI error: no host"));
       expect([found, refused, changed]).to.deep.equal([["fault zone-down"], ["zone-down"], []]);
     }
   });

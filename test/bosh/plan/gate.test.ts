@@ -48,10 +48,7 @@ describe("the gate of a BOSH plan", () => {
 
   it("stops a deletion that the instance's condition does not call for", () => {
     const kinds = ["fails", "silent", "stopped", "ignored", "starting", "unmounted"] as const;
-    const faults: readonly InstanceFault[] = [
-      ...kinds.map((kind) => ({ kind })),
-      { kind: "fails", process: "etcd", hasJobDirectory: false },
-    ];
+    const faults: readonly InstanceFault[] = [...kinds.map((kind) => ({ kind })), { kind: "fails", process: "etcd" }];
     for (const fault of faults) {
       const plan = planBoshDeployment(declaration, observe(new Map([[master, fault]])), faulty(needless.deletion));
       expect([plan.steps, reasonsOf(plan)], fault.kind).to.deep.equal([[], ["step-without-reason"]]);
