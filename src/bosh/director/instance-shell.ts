@@ -90,7 +90,11 @@ export async function openInstanceShell(options: ShellOptions, deployment: strin
   };
   try {
     const outcome = await director.createShellUser(deployment, instance, user, keys.publicKey);
-    if (outcome.kind === "not-ready") throw noShellError(instance, outcome.message);
+    if (outcome.kind === "not-ready") {
+      // An agent that is merely slow gets the removal too, and the key was never stored. Each later retry would wait for the timeout.
+      if (outcome.message.includes("Timed out sending")) records.remove(user);
+      throw noShellError(instance, outcome.message);
+    }
     const { ip, hostPublicKey, gateway } = outcome.user;
     if (hostPublicKey === undefined)
       throw noShellError(instance, "its agent did not report the VM's host key", "host-key");

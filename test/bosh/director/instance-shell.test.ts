@@ -1,5 +1,5 @@
 import { createPublicKey } from "node:crypto";
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -101,6 +101,7 @@ describe("withInstanceShell", () => {
     expect(isRecoveryError(thrown) && thrown.message).to.match(
       /^cannot open a shell on master\/9b8a.*: Timed out sending 'ssh'/,
     );
+    expect(readdirSync(directory)).to.deep.equal([]);
   });
 
   it("finds and removes the user that a killed run left behind, and only that one", async () => {

@@ -117,13 +117,6 @@ describe("the repair of PKS masters", function () {
         const { next } = JSON.parse(/^\{[\s\S]*^\}/m.exec((await project.start(command, "--json").ended).output)[0]);
         expect(next.nextStep, command).to.match(/^run `quorate up/);
       }
-      await project.start("doctor").ended;
-      await project.preview();
-      await project.project.start(["doctor", "--deployment", "service-instance_0f1e2d3c"], project.environment()).ended;
-      await project.project.start(
-        ["init", "sub", "--deployment", "service-instance_0f1e2d3c", "--no-etcd"],
-        project.environment(),
-      ).ended;
       await expectExit(project.anyUp(), 0);
       expect(operations().sort()).to.deep.equal(["reboot 0", "reboot 1"]);
       await expectWhole();

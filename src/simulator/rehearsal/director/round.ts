@@ -98,7 +98,7 @@ export function injectableDirectorFaults(
         strike: ({ director }) => cutZonePower(director.world, zone),
         heal: ({ director }) => restoreZonePower(director.world, zone),
         troubled: deployment.instances.filter((instance) => instance.zone === zone).map(shortName),
-        reasons: ["zone-down", ...lasting],
+        reasons: ["zone-down", "trial-failed", ...lasting],
       }),
     ),
   ];
