@@ -145,8 +145,8 @@ function isWithoutVm({ condition, vmCid }: DiagnosedInstance): boolean {
   return condition.kind === "vm-missing" || (vmCid === undefined && instanceNeedsRepair(condition));
 }
 
-function isHelped({ condition }: DiagnosedInstance): boolean {
-  return !instanceNeedsRepair(condition) && condition.kind !== "starting";
+function isHelped({ condition, isSilent }: DiagnosedInstance): boolean {
+  return !isSilent && !instanceNeedsRepair(condition) && condition.kind !== "starting";
 }
 
 /** Returns the zones in which no agent responded before this run. */

@@ -54,6 +54,14 @@ describe("a trial on one VM", () => {
     expect(await site.repair()).to.deep.include({ refused: [], down: [] });
   });
 
+  it("counts the failed reboot of a stopped instance, which a scan does not tell apart", async () => {
+    const site = openSite({ ...cells, router: { size: 7, jobs: ["gorouter"], hasOwnZones: true } });
+    site.declared.isMassRecovery = true;
+    site.find("router/0").state = "stopped";
+    cutZonePower(site.director.world, "z1");
+    expect(await site.repair()).to.deep.include({ refused: ["zone-down"], changed: ["router/0"] });
+  });
+
   it("keeps the only VM of a zone that the IaaS cannot reboot", async () => {
     const site = openSite(mysql);
     const { vm } = site.find("mysql/1");
