@@ -22,8 +22,11 @@ export type StepOutcome =
 export type LockOutcome =
   /** The run has held the lock without a break since it last asked. */
   | { readonly kind: "held" }
-  /** The run holds the lock now. Another run may have changed the node until then. */
-  | { readonly kind: "taken" }
+  /**
+   * The run holds the lock now. Another run may have changed the node until then. `turn` gets a new value each time that this run takes
+   * the lock after another one. It is absent if no other run has had the lock since the node's boot.
+   */
+  | { readonly kind: "taken"; readonly turn?: string }
   | Extract<StepOutcome, { readonly kind: "locked" | "failed" | "interrupted" }>;
 
 /** A file on the machine that quorate runs on. */

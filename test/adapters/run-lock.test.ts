@@ -105,7 +105,19 @@ for (const shell of ["dash", "bash"]) {
       expect(await step(second, "true", true)).to.equal("done");
       first.unlock();
       await untilFree();
-      expect(await second.lock()).to.deep.equal({ kind: "taken" });
+      expect(await second.lock()).to.include({ kind: "taken" });
+    });
+
+    it("has a new turn only after another run has had it", async () => {
+      const turns = [];
+      for (const runId of ["a", "a", "b", "a", "a", "b", "a"]) {
+        const link = open(runId);
+        turns.push((await link.lock()).turn);
+        await link.close();
+        await untilFree();
+      }
+      expect(turns[0]).to.equal(undefined);
+      expect(turns.map((turn) => turns.indexOf(turn))).to.deep.equal([0, 0, 2, 3, 3, 5, 6]);
     });
 
     it("is refused while a single step holds the node's lock", async () => {

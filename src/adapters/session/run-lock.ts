@@ -1,6 +1,7 @@
 // A run's hold on the lock of one node. It lasts as long as the session that took it (templates/core/parts/hold-lock.hbs).
 
 import { renderLockCommands } from "../../control-plane/text/step-script";
+import { knownFields } from "../../core/known-fields";
 import type { LockOutcome } from "../../core/step";
 import { textOf } from "../run-process";
 import { newBoundary, outcomeOf, type ScriptRun, thisOperator } from "../script-run";
@@ -42,7 +43,8 @@ export class RunLock {
       return { kind: "interrupted", message: `the connection to ${this.node} was lost while taking its lock` };
     this.session = session;
     this.isNeeded = true;
-    return { kind: "taken" };
+    const turn = /^turn ([0-9a-f]+)$/m.exec(textOf(reply))?.[1];
+    return { kind: "taken", ...knownFields({ turn }) };
   }
 
   /** Makes the script of a step check on the node that this run still holds the lock. */

@@ -160,6 +160,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
       return made;
     },
     choose: (made: Plan, seen): Action | undefined => {
+      if (locks.overtaken !== undefined) return undefined;
       if (!run.isCancelled() && settling.isTooEarly(made)) return { kind: "settle" };
       const next = locks.isRefused(made) ? undefined : run.choose(made, seen);
       if (next?.kind === "waiting-for-node") return next;
@@ -178,15 +179,16 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
       if (obstacle !== undefined) return run.giveUpWait(action, obstacle);
       run.beginWait(action);
       await locks.renew(seen);
-      return pauses.during(action, seen);
+      if (locks.overtaken === undefined) await pauses.during(action, seen);
     },
   });
   const observations = withoutRetired(controlPlane, last);
   const hasGivenUp = run.failures.length > 0 && !run.isCancelled();
   const ended = hasGivenUp ? withGiveUpRefusal(plan, controlPlane, { applied: run.applied, lastOfEtcd }) : plan;
-  const { applied, failures: failureFindings } = run;
+  const { applied } = run;
+  const failureFindings = [...(locks.overtaken === undefined ? [] : [locks.overtaken]), ...run.failures];
   const failures = failureFindings.map(({ cause }) => cause);
-  const suspects = run.isCancelled() ? [] : suspectLastChange(first ?? plan, plan, applied);
+  const suspects = run.isCancelled() || locks.overtaken ? [] : suspectLastChange(first ?? plan, plan, applied);
   const noted = suspects.length === 0 ? ended : { ...ended, notes: [...suspects, ...ended.notes] };
   return { observations, plan: noted, applied, failures, failureFindings, isCancelled: run.isCancelled() };
 }

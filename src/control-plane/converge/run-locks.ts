@@ -1,6 +1,9 @@
-// Holds the locks of all reachable nodes from a run's first change to its end, so that the steps of two runs never interleave.
+// Holds the locks of all reachable nodes from a run's first change to its end, so that the steps of two runs never interleave. A run
+// ends if it has lost a lock and another run has had it since: what its operator saw and accepted may no longer be true.
 
+import { advice, quorate } from "../../core/advice";
 import type { Clock } from "../../core/clock";
+import { type Finding, fault } from "../../core/finding";
 import type { LockOutcome, StepOutcome } from "../../core/step";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
@@ -10,6 +13,8 @@ import { lockWaitSeconds } from "./waits";
 
 /** A step fails if locks had to be taken in this many rounds in a row. */
 const attemptsMax = 4;
+
+export const overtakenKind = "run-overtaken";
 
 /** What the loop does before a change. "ended" is the outcome of a step that cannot start. */
 export type Clearance =
@@ -21,7 +26,11 @@ export type Clearance =
 type Answer = LockOutcome & { readonly node: string };
 
 export class RunLocks {
+  /** Set once the run must not change anything more. */
+  overtaken: Finding | undefined;
   private readonly asked = new Set<string>();
+  /** The `turn` of each lock that the run has taken. */
+  private readonly turns = new Map<string, string | undefined>();
   /** True once the run has had all the locks. It then keeps them while it waits for another one. */
   private isEngaged = false;
   private attempts = 0;
@@ -36,6 +45,7 @@ export class RunLocks {
   /** Allows a change to `node` only if the run has held the lock of every observed node since before the observations. */
   async clear(node: string, observations: readonly NodeObservation[]): Promise<Clearance> {
     const answers = await this.takeAll(observations);
+    if (this.overtaken !== undefined) return { kind: "observe-again" };
     const locked = answers.find(({ kind }) => kind === "locked");
     // guard: change-without-all-locks
     if (locked?.kind === "locked") return this.waitFor(locked.message);
@@ -69,6 +79,7 @@ export class RunLocks {
   async release(): Promise<void> {
     const nodes = [...this.asked];
     this.asked.clear();
+    this.turns.clear();
     await Promise.all(nodes.map((node) => this.nodes.unlock?.(node)));
   }
 
@@ -86,7 +97,18 @@ export class RunLocks {
 
   private async take(node: string): Promise<Answer> {
     this.asked.add(node);
-    return { ...((await this.nodes.lock?.(node)) ?? { kind: "held" }), node };
+    const outcome: LockOutcome = (await this.nodes.lock?.(node)) ?? { kind: "held" };
+    if (outcome.kind === "taken") this.noteTurn(node, outcome.turn);
+    return { ...outcome, node };
+  }
+
+  private noteTurn(node: string, turn: string | undefined): void {
+    const cause = `stopped, because another run had the lock of ${node} while this one was suspended or disconnected`;
+    const nextStep = advice`ask the other operator, and run ${quorate("doctor")} before you repeat this command`;
+    // guard: change-after-another-run
+    if (turn !== undefined && this.turns.has(node) && this.turns.get(node) !== turn)
+      this.overtaken ??= fault(overtakenKind, node, cause, { nextStep });
+    this.turns.set(node, turn);
   }
 
   private observeAgain(node: string): Clearance {

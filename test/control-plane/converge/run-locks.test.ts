@@ -13,6 +13,7 @@ const names = ["cp-0", "cp-1"];
 /** Two nodes whose locks are shared by all runs. */
 class Site {
   readonly holders = new Map<string, string>();
+  readonly turns = new Map<string, string>();
   readonly down = new Set<string>();
   readonly log: string[] = [];
   afterStep: () => void = () => {};
@@ -32,7 +33,7 @@ class Site {
         if (holder !== undefined) return { kind: "locked", message: `${node} is locked by ${holder}` };
         this.holders.set(node, run);
         this.log.push(`${run} locks ${node}`);
-        return { kind: "taken" };
+        return { kind: "taken", turn: this.turns.get(node) };
       },
       unlock: async (node) => void (this.holders.get(node) === run && this.holders.delete(node)),
       apply: async ({ node }) => {
@@ -161,6 +162,26 @@ describe("the locks of a run", () => {
     site.afterStep = () => site.holders.set("cp-0", "b");
     const { plan } = await site.repair("a", names);
     expect([site.changes, plan.blockers[0]?.reason]).to.deep.equal([["a changes cp-0"], "node-locked"]);
+  });
+
+  it("stop the run if another run has had a lock in between [guard: change-after-another-run]", async () => {
+    site.afterStep = () => {
+      site.holders.delete("cp-0");
+      site.turns.set("cp-0", "after b");
+    };
+    const { failureFindings } = await site.repair("a", names);
+    expect([site.changes, failureFindings.map(({ kind }) => kind)]).to.deep.equal([["a changes cp-0"], ["run-overtaken"]]);
+    expect(site.holders).to.be.empty;
+  });
+
+  it("let the run go on after a cut link or a reboot, also if another run came before it", async () => {
+    for (const node of names) site.turns.set(node, "after b");
+    site.afterStep = () => {
+      site.holders.clear();
+      site.turns.delete("cp-1");
+    };
+    const { failures } = await site.repair("a", names);
+    expect([site.changes.length, failures]).to.deep.equal([2, []]);
   });
 
   it("fail only the steps of a node that no run can lock", async () => {
