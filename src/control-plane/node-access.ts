@@ -33,6 +33,9 @@ export interface WatchRequest {
   readonly signal: AbortSignal;
 }
 
+/** In a path for `copyWal`, this stands for the newest entry of an archive directory. */
+export const newestArchive = "NEWEST";
+
 export interface NodeAccess {
   /** Probes one node without changing it. Never throws for a faulty node: an unreachable node is a valid observation. */
   observe(node: string, wish?: ObserveOptions): Promise<NodeObservation>;

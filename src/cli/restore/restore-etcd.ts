@@ -1,5 +1,6 @@
 // The second half of `quorate restore`: previews and applies the restore with the engine, as `up` does, and checks that it took place.
 
+import { overtakenKind } from "../../control-plane/converge/run-locks";
 import { joinAdvice } from "../../core/advice";
 import { countText } from "../../core/count";
 import { blockedError } from "../../core/errors";
@@ -11,7 +12,7 @@ import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import type { FileComparison } from "../../runs/restore/files";
 import type { NamedRestore } from "../../runs/restore/pending";
-import { keepReplacedData, requireCopy } from "../../runs/restore/replaced-data";
+import { addLastWrites, keepReplacedData, requireCopy } from "../../runs/restore/replaced-data";
 import { stackEngine } from "../../stack/choose-engine";
 import { recordedControlPlane } from "../../stack/recorded-control-plane";
 import { commandName, confirm, listenForInterrupts, locate } from "../context";
@@ -35,6 +36,11 @@ export async function restoreEtcd(
     const result = await update();
     const isRestored = await isRecorded(session, restore);
     if (isRestored) named.forget();
+    if (isRestored && replacedData !== undefined && restore.source.kind === "snapshot") {
+      if (!signal.aborted) print("Copying the last writes from before the restore out of the nodes' archives");
+      if (signal.aborted || !(await addLastWrites(session, restore, replacedData)))
+        print(`warning: ${replacedData} may lack the last writes before the restore; they are in the nodes' archives`);
+    }
     print(
       ...(!isRestored && signal.aborted
         ? [cancelledLine(session)]
@@ -181,10 +187,12 @@ async function isRecorded({ context, options, site, etcd }: CommandSession, { na
 function closingLines(
   { context, stack, site, retry, options }: CommandSession,
   isRestored: boolean,
-  { exitCode }: RunResult,
+  { exitCode, findings }: RunResult,
   replacedData: string | undefined,
 ): readonly string[] {
   const isHealthy = exitCode === exitCodes.asWanted;
+  // Its own advice is to look first.
+  if (findings.some(({ kind }) => kind === overtakenKind)) return [];
   if (!isRestored) return [isHealthy ? keptOwnData : nextStepLine(`fix the error above, then ${retry}`)];
   const command = (words: string): string => options.derived?.command(words) ?? `${commandName()} ${words} ${target}`;
   const cwd = options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`;

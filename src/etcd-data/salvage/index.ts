@@ -25,6 +25,8 @@ export interface SalvageSources {
 /** Pass it to `writeSnapshot` as both the keys and the source of the other buckets. Closing it does not close the backup. */
 export interface Salvaged extends KeySpace {
   readonly report: SalvageReport;
+  /** From the WAL. */
+  readonly clusterId: string | undefined;
   otherBuckets(): Buckets;
 }
 
@@ -106,6 +108,7 @@ function present(sources: SalvageSources, wal: Wal | undefined, rebuilt: Rebuilt
       }
     },
     close: () => values.close(),
+    clusterId: wal?.identity?.clusterId,
     otherBuckets: () => salvagedBuckets(buckets, rebuilt.leases),
     report: {
       method: rebuilt.method,

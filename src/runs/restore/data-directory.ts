@@ -2,13 +2,15 @@
 
 import { mkdirSync, rmSync } from "node:fs";
 import { join, posix } from "node:path";
+import { newestArchive } from "../../control-plane/node-access";
 import { advice, quorate } from "../../core/advice";
 import { inputError, isRecoveryError } from "../../core/errors";
+import { majorityOf } from "../../core/majority";
 import { quoteWord } from "../../core/quote";
 import { observedViews } from "../../etcd/assessment";
 import { findUnusedData } from "../../etcd/plan/assess/unused-data";
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
-import { resolveMember } from "../../etcd/settings";
+import { resolveMember, resolveMembers } from "../../etcd/settings";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { type Salvaged, salvage } from "../../etcd-data/salvage";
 import { isWhole } from "../../etcd-data/salvage/report";
@@ -36,7 +38,6 @@ export async function compareWithPeers(
 ): Promise<readonly string[]> {
   const { etcd, site, views } = session;
   const unused = findUnusedData(observedViews(views), site.history().lastClusterId);
-  const uidOf = (data: KeySpace) => kubeSystemOf(data.get(kubeSystemKey(etcd))).uid;
   const unread: string[] = [];
   let newest = { directory: given, revision: keys.revision };
   for (const peer of Object.keys(etcd.members).filter((name) => !given.startsWith(`${name}:`))) {
@@ -45,12 +46,9 @@ export async function compareWithPeers(
     const revision =
       path === undefined
         ? undefined
-        : await readDirectory(session, directory, (data) =>
-            uidOf(data) === uidOf(keys) ? data.revision : undefined,
-          ).catch((error) => {
-            if (!isRecoveryError(error)) throw error;
-            return undefined;
-          });
+        : await readIfIntact(session, directory, (data) =>
+            uidOf(session, data) === uidOf(session, keys) ? data.revision : undefined,
+          );
     if (revision === undefined) unread.push(peer);
     else if (revision > newest.revision) newest = { directory, revision };
   }
@@ -65,6 +63,49 @@ export async function compareWithPeers(
   return [
     `No intact data was found to compare on ${unread.join(", ")}. Writes that only those members had received are lost.`,
   ];
+}
+
+/**
+ * Writes a snapshot of the newest data that the members have archived, if that continues `earlier`. Its revision is then higher, because
+ * no restore lowers a revision. `isComplete` is true if the data of a majority was read, which has every acknowledged write.
+ */
+export async function snapshotOfArchives(session: RestoreSession, earlier: KeySpace, restoredIds: readonly string[]) {
+  const { etcd } = session;
+  const members = resolveMembers(etcd);
+  const read = new Set<string>();
+  let { revision } = earlier;
+  let file: string | undefined;
+  for (const { node, archiveDirectory, dataDirectory } of members) {
+    for (const archives of [archiveDirectory, `${dataDirectory}/.quorate-archive`])
+      await readIfIntact(session, `${node}:${archives}/${newestArchive}`, (data) => {
+        if (uidOf(session, data) !== uidOf(session, earlier) || data.revision < earlier.revision) return;
+        // A member that had to join twice has archived the restored data too.
+        if (restoredIds.includes(data.clusterId ?? "")) return;
+        if (data.revision > revision) {
+          const path = join(session.directory, `archived-${data.revision}.db`);
+          writeSnapshot(path, data, data);
+          [file, revision] = [path, data.revision];
+        }
+        read.add(node);
+      });
+  }
+  return { file, isComplete: read.size >= majorityOf(members.length) };
+}
+
+function uidOf({ etcd }: RestoreSession, data: KeySpace): string | undefined {
+  return kubeSystemOf(data.get(kubeSystemKey(etcd))).uid;
+}
+
+/** Returns undefined if the directory is missing, in use or damaged. */
+function readIfIntact<T>(
+  session: RestoreSession,
+  given: string,
+  use: (salvaged: Salvaged) => T,
+): Promise<T | undefined> {
+  return readDirectory(session, given, use).catch((error) => {
+    if (!isRecoveryError(error)) throw error;
+    return undefined;
+  });
 }
 
 async function readDirectory<T>(session: RestoreSession, given: string, use: (salvaged: Salvaged) => T): Promise<T> {
@@ -97,11 +138,14 @@ async function copyMember({ etcd, nodes }: RestoreSession, given: string, into: 
       hint: `for example, pass ${names[0]}:/var/lib/etcd/member.bak`,
     });
   const problems: string[] = [];
-  for (const directory of [posix.resolve(path), posix.resolve(path, "member")]) {
+  const [own, inner] = [posix.resolve(path), posix.resolve(path, "member")];
+  // An archive has a separate WAL beside its `member`.
+  const layouts = [[own, own], [inner, inner], ...(member.walDirectory === undefined ? [] : [[inner, own]])];
+  for (const [directory, walParent] of layouts) {
     rmSync(into, { recursive: true, force: true });
     mkdirSync(into, { mode: 0o700 });
     const separateWal = directory === `${member.dataDirectory}/member` ? member.walDirectory : undefined;
-    const outcome = await nodes.copyWal?.(node, separateWal ?? `${directory}/wal`, into, `${directory}/snap`);
+    const outcome = await nodes.copyWal?.(node, separateWal ?? `${walParent}/wal`, into, `${directory}/snap`);
     if (outcome?.kind === "done") return;
     if (outcome !== undefined) problems.push(outcome.message);
   }

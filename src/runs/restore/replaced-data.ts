@@ -4,10 +4,14 @@ import { constants, copyFileSync, existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { storedSnapshotsDirectory } from "../../backup/snapshot/stored";
 import { replaceFile } from "../../core/durable-file";
+import { isRecoveryError } from "../../core/errors";
 import { observedViews } from "../../etcd/assessment";
+import { idsRestoredUnder } from "../../etcd/cluster-id";
 import type { EtcdRestore } from "../../etcd/declaration";
 import { revisionHeldBy } from "../../etcd/observation";
 import { openSnapshot } from "../../etcd-data/snapshot";
+import { openNodes } from "../open/nodes";
+import { snapshotOfArchives } from "./data-directory";
 import { refusal } from "./refusal";
 import type { ObservedSession, RestoreSession } from "./session";
 
@@ -32,6 +36,31 @@ export function keepReplacedData(
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   copy(currentFile, file);
   return file;
+}
+
+/**
+ * Replaces the kept snapshot with the data that the restore has archived, because the old cluster accepted writes until it was stopped.
+ * Returns false if some of those writes may be missing.
+ */
+export async function addLastWrites(session: RestoreSession, restore: EtcdRestore, keptFile: string): Promise<boolean> {
+  const { nodes } = await openNodes(session.site.controlPlane, () => undefined);
+  const kept = openSnapshot(keptFile);
+  try {
+    const { file, isComplete } = await snapshotOfArchives(
+      { ...session, nodes },
+      kept,
+      idsRestoredUnder(session.etcd, restore.name),
+    );
+    keepReplacedData(session, restore, file);
+    return isComplete;
+  } catch (error) {
+    // The restore has succeeded, even if this machine has no space for the copy.
+    if (!isRecoveryError(error) && (error as NodeJS.ErrnoException).code === undefined) throw error;
+    return false;
+  } finally {
+    kept.close();
+    await nodes.close();
+  }
 }
 
 function copy(from: string, to: string): void {

@@ -302,7 +302,7 @@ describe("the refusals of the etcd scripts", () => {
 
   describe("when reading the WAL", () => {
     const read = (directory: string, file: string) =>
-      run(renderTemplate("etcd/probe/read-wal", { directory: inRoot(directory), file }));
+      run(renderTemplate("etcd/probe/read-wal", { directory: inRoot(directory), file, archives: "" }));
 
     it("do not list another directory instead of a missing one [guard: read-wal-without-directory]", () => {
       expect(read("missing", "")).to.include({ status: 66, stdout: "" });
@@ -310,7 +310,7 @@ describe("the refusals of the etcd scripts", () => {
 
     it("do not copy a database that is locked [guard: read-database-in-use]", () => {
       const directory = inRoot("disk/etcd/member/snap");
-      const script = renderTemplate("etcd/probe/read-wal", { directory, file: "db" });
+      const script = renderTemplate("etcd/probe/read-wal", { directory, file: "db", archives: "" });
       expect(run(script).status).to.equal(0);
       expect(run(`exec 7<${directory}/db; flock 7\n${script}`)).to.include({ status: 66, stdout: "" });
     });
@@ -319,6 +319,7 @@ describe("the refusals of the etcd scripts", () => {
       const script = renderTemplate("etcd/probe/read-wal", {
         directory: inRoot("disk/etcd/member/wal"),
         file: "0.wal",
+        archives: "",
       });
       expect(run("dd() { echo half; return 1; }", script).status).to.equal(66);
     });
