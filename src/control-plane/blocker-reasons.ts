@@ -39,6 +39,12 @@ export const controlPlaneReasons = {
     cause: "Another operator is changing the cluster, or the last script of an interrupted run is still running.",
     act: "Wait for that run or script to finish, which releases the lock. The message shows who holds the lock.",
   },
+  "run-overtaken": {
+    meaning: "The run stopped, because another run has had a node's lock since its last step.",
+    cause: "This machine was suspended or disconnected, and another operator may have repaired the cluster meanwhile.",
+    act: "Ask the other operator, and run `quorate doctor`.",
+    avoid: "Do not repeat a restore if the cluster works again: that would discard the writes since its repair.",
+  },
   "plan-changed": {
     meaning: "`quorate up` made no changes, because the plan now has steps that you did not approve.",
     cause: "The nodes changed between the preview and your approval.",

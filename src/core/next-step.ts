@@ -103,7 +103,7 @@ export function isAboutData(blocker: Refusal): boolean {
 
 function stageOfRefusal(blocker: Refusal): Stage {
   const { reason } = blocker;
-  if (reason === "node-locked") return "other-run";
+  if (reason === "node-locked" || reason === "run-overtaken") return "other-run";
   if (machineCodes.includes(reason)) return "machines";
   if (isAboutData(blocker) || keyCodes.includes(reason)) return "data-and-keys";
   if (reason === "node-unreachable") return "access";

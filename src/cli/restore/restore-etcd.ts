@@ -1,6 +1,5 @@
 // The second half of `quorate restore`: previews and applies the restore with the engine, as `up` does, and checks that it took place.
 
-import { overtakenKind } from "../../control-plane/converge/run-locks";
 import { joinAdvice } from "../../core/advice";
 import { countText } from "../../core/count";
 import { blockedError } from "../../core/errors";
@@ -187,12 +186,12 @@ async function isRecorded({ context, options, site, etcd }: CommandSession, { na
 function closingLines(
   { context, stack, site, retry, options }: CommandSession,
   isRestored: boolean,
-  { exitCode, findings }: RunResult,
+  { exitCode, blockers }: RunResult,
   replacedData: string | undefined,
 ): readonly string[] {
   const isHealthy = exitCode === exitCodes.asWanted;
   // Its own advice is to look first.
-  if (findings.some(({ kind }) => kind === overtakenKind)) return [];
+  if (blockers.some(({ reason }) => reason === "run-overtaken")) return [];
   if (!isRestored) return [isHealthy ? keptOwnData : nextStepLine(`fix the error above, then ${retry}`)];
   const command = (words: string): string => options.derived?.command(words) ?? `${commandName()} ${words} ${target}`;
   const cwd = options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`;

@@ -184,9 +184,9 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
   });
   const observations = withoutRetired(controlPlane, last);
   const hasGivenUp = run.failures.length > 0 && !run.isCancelled();
-  const ended = hasGivenUp ? withGiveUpRefusal(plan, controlPlane, { applied: run.applied, lastOfEtcd }) : plan;
-  const { applied } = run;
-  const failureFindings = [...(locks.overtaken === undefined ? [] : [locks.overtaken]), ...run.failures];
+  let ended = hasGivenUp ? withGiveUpRefusal(plan, controlPlane, { applied: run.applied, lastOfEtcd }) : plan;
+  if (locks.overtaken !== undefined) ended = { ...plan, blockers: [locks.overtaken] };
+  const { applied, failures: failureFindings } = run;
   const failures = failureFindings.map(({ cause }) => cause);
   const suspects = run.isCancelled() || locks.overtaken ? [] : suspectLastChange(first ?? plan, plan, applied);
   const noted = suspects.length === 0 ? ended : { ...ended, notes: [...suspects, ...ended.notes] };

@@ -3,18 +3,15 @@
 
 import { advice, quorate } from "../../core/advice";
 import type { Clock } from "../../core/clock";
-import { type Finding, fault } from "../../core/finding";
 import type { LockOutcome, StepOutcome } from "../../core/step";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
-import type { Plan } from "../control-plane-plan";
+import type { Blocker, Plan } from "../control-plane-plan";
 import type { NodeAccess } from "../node-access";
 import type { TransientWait } from "./transient-waits";
 import { lockWaitSeconds } from "./waits";
 
 /** A step fails if locks had to be taken in this many rounds in a row. */
 const attemptsMax = 4;
-
-export const overtakenKind = "run-overtaken";
 
 /** What the loop does before a change. "ended" is the outcome of a step that cannot start. */
 export type Clearance =
@@ -27,7 +24,7 @@ type Answer = LockOutcome & { readonly node: string };
 
 export class RunLocks {
   /** Set once the run must not change anything more. */
-  overtaken: Finding | undefined;
+  overtaken: Blocker | undefined;
   private readonly asked = new Set<string>();
   /** The `turn` of each lock that the run has taken. */
   private readonly turns = new Map<string, string | undefined>();
@@ -103,11 +100,17 @@ export class RunLocks {
   }
 
   private noteTurn(node: string, turn: string | undefined): void {
-    const cause = `stopped, because another run had the lock of ${node} while this one was suspended or disconnected`;
+    const message = `stopped, because another run had the lock of ${node} while this one was suspended or disconnected`;
     const nextStep = advice`ask the other operator, and run ${quorate("doctor")} before you repeat this command`;
     // guard: change-after-another-run
     if (turn !== undefined && this.turns.has(node) && this.turns.get(node) !== turn)
-      this.overtaken ??= fault(overtakenKind, node, cause, { nextStep });
+      this.overtaken ??= {
+        reason: "run-overtaken",
+        where: node,
+        message,
+        nextStep,
+        nextActions: [{ kind: "investigate" }],
+      };
     this.turns.set(node, turn);
   }
 

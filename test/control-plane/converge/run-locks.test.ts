@@ -169,8 +169,11 @@ describe("the locks of a run", () => {
       site.holders.delete("cp-0");
       site.turns.set("cp-0", "after b");
     };
-    const { failureFindings } = await site.repair("a", names);
-    expect([site.changes, failureFindings.map(({ kind }) => kind)]).to.deep.equal([["a changes cp-0"], ["run-overtaken"]]);
+    const { plan } = await site.repair("a", names);
+    expect([site.changes, plan.blockers.map(({ reason }) => reason)]).to.deep.equal([
+      ["a changes cp-0"],
+      ["run-overtaken"],
+    ]);
     expect(site.holders).to.be.empty;
   });
 

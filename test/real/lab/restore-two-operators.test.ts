@@ -1,10 +1,18 @@
 // Two operators with separate homes work on one etcd under systemd, while a client writes to it.
 
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { expect } from "chai";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { Newcomer } from "./newcomer";
 import { expectExit } from "./project";
+
+/** A laptop's sleep also stops the provider and ssh, which are processes of their own. */
+function signalTree(pid: number, signal: NodeJS.Signals): void {
+  process.kill(pid, signal);
+  for (const child of spawnSync("pgrep", ["-P", String(pid)], { encoding: "utf8" }).stdout.match(/\d+/g) ?? [])
+    signalTree(Number(child), signal);
+}
 
 describe("a rollback beside a writer", function () {
   this.timeout(8 * 60_000);
@@ -84,7 +92,7 @@ describe("a rollback beside a writer", function () {
       running.child.stdout?.on("data", function suspend() {
         if (stops().length < 2) return;
         running.child.stdout?.off("data", suspend);
-        running.child.kill("SIGSTOP");
+        signalTree(running.child.pid, "SIGSTOP");
         suspended();
       }),
     );
@@ -96,11 +104,11 @@ describe("a rollback beside a writer", function () {
       await waitUntil("a new write", async () => (await keys()).includes("w/after-3"));
       written = await stop();
     } finally {
-      running.child.kill("SIGCONT");
+      signalTree(running.child.pid, "SIGCONT");
     }
-    const { output, exitCode } = await running.ended;
-    expect(exitCode, output).not.to.equal(0);
-    expect(output).to.contain("another run had the lock").and.not.to.contain("fix the error above");
+    expect(expectExit(await running.ended, 3))
+      .to.contain("(run-overtaken)")
+      .and.not.to.contain("fix the error above");
     await lab.waitHealthy();
     expect(await keys()).to.include.members(written);
   });
