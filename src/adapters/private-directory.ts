@@ -1,11 +1,12 @@
 // Creates directories that only this user can read, for sockets, temporary keys, pinned host keys and files shared between our processes.
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { inputError } from "../core/errors";
 import { quoteWord } from "../core/quote";
 import { registerExitCommand } from "./exit-command";
+import { processLiveness, thisProcess } from "./process-identity";
 
 /** A temporary directory with mode 0700. It is removed when the process exits, even if the process is killed. */
 export interface PrivateDirectory {
@@ -17,6 +18,9 @@ export interface PrivateDirectory {
 // A socket path is limited to 104 bytes on BSD and macOS, and 108 on Linux. In the path of an ssh control socket, the directory is
 // followed by the node's index ("/99-"), a 40-digit hash (ssh's %C), and 17 characters that ssh appends while it binds the socket.
 const directoryBytesMax = 104 - 1 - 4 - 40 - 17;
+
+/** A file with this suffix, beside a directory, names the process that uses it. */
+const ownerSuffix = ".owner";
 
 /** The names of the existing directories in each parent directory. */
 const parents = new Map<string, { readonly names: Set<string>; removeAtEnd(names: Iterable<string>): void }>();
@@ -34,7 +38,7 @@ export function privateDirectory(): PrivateDirectory {
 /** Creates a private directory for decrypted data. It is always in TMPDIR, which the operator may have chosen for its size or encryption. */
 export function scratchDirectory(): PrivateDirectory {
   try {
-    return createIn(tmpdir());
+    return createIn(tmpdir(), true);
   } catch (cause) {
     throw inputError(`could not create a directory in ${tmpdir()}: ${(cause as NodeJS.ErrnoException).code}`, {
       hint: "set TMPDIR to a writable directory that can hold copies of the database",
@@ -43,8 +47,9 @@ export function scratchDirectory(): PrivateDirectory {
   }
 }
 
-function createIn(given: string): PrivateDirectory {
+function createIn(given: string, isMarked = false): PrivateDirectory {
   const parent = resolve(given);
+  if (parents.size === 0) removeAbandoned(tmpdir());
   const path = mkdtempSync(join(parent, "quorate-"));
   // The exit command does not quote its arguments, so it gets only the generated names.
   const { names, removeAtEnd } = parents.get(parent) ?? {
@@ -52,12 +57,37 @@ function createIn(given: string): PrivateDirectory {
     removeAtEnd: registerExitCommand(`cd ${quoteWord(parent)} && rm -rf`),
   };
   parents.set(parent, { names, removeAtEnd });
-  removeAtEnd(names.add(basename(path)));
+  const own = isMarked ? [path, `${path}${ownerSuffix}`] : [path];
+  for (const entry of own) names.add(basename(entry));
+  removeAtEnd(names);
+  if (isMarked) writeFileSync(`${path}${ownerSuffix}`, JSON.stringify(thisProcess()), { mode: 0o600, flag: "wx" });
   return {
     path,
     remove: () => {
-      rmSync(path, { recursive: true, force: true });
-      if (names.delete(basename(path))) removeAtEnd(names);
+      for (const entry of own) rmSync(entry, { recursive: true, force: true });
+      if (own.filter((entry) => names.delete(basename(entry))).length > 0) removeAtEnd(names);
     },
   };
+}
+
+/** Removes the decrypted data of runs whose exit command never ran, as after a power loss or the kill of a whole job. */
+function removeAbandoned(parent: string): void {
+  const isOwn = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false })?.uid === process.getuid?.();
+  for (const name of attempt(() => readdirSync(parent)) ?? []) {
+    if (!/^quorate-\w{6}\.owner$/.test(name)) continue;
+    const mark = join(parent, name);
+    attempt(() => {
+      if (!isOwn(mark) || processLiveness(JSON.parse(readFileSync(mark, "utf8"))) !== "ended") return;
+      for (const path of [mark.slice(0, -ownerSuffix.length), mark]) if (isOwn(path)) rmSync(path, { recursive: true });
+    });
+  }
+}
+
+/** Another run may remove the same entry, and no command fails for want of this cleanup. */
+function attempt<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
 }
