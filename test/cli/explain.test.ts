@@ -29,7 +29,7 @@ describe("quorate explain", () => {
     const given =
       /(?:\b(?:blocker|blocked)\(\s*(?:\w+,\s*)?|\breason: (?=\S+(?: as const)?,\s*(?:where|what)))"([a-z-]+)"/g;
     const used = texts.flatMap((text) => [...text.matchAll(given)].map(([, code = ""]) => code));
-    expect(used).to.include.members(["node-unreachable", "etcd-disk-full", "zone-down"]);
+    expect(used).to.include.members(["node-unreachable", "etcd-disk-full", "trial-failed"]);
     expect(used.filter((code) => !codes.includes(code))).to.deep.equal([]);
     expect(new Set(codes).size).to.equal(codes.length);
   });
