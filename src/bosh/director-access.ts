@@ -2,7 +2,6 @@
 // handles URLs, headers and ranges.
 
 import type { Section } from "../nodes/observation";
-import type { DiagnosedInstance } from "./condition";
 import type { BoshInstance, DirectorCertificate, DirectorInfo, InstancePlacement, InstanceRef } from "./deployment";
 import type { LoadBalancers } from "./load-balancers";
 import type { ManifestSummary } from "./manifest-summary";
@@ -153,13 +152,18 @@ export type GroupQuorum =
       readonly hasVerifiedSnapshot: boolean;
     };
 
+export interface GroupMember {
+  readonly instance: InstanceRef;
+  readonly isSilent?: boolean;
+}
+
 /** Queries the members of a quorum group directly, and takes snapshots. */
 export interface QuorumAccess {
   /**
    * Returns a group's quorum status. Never throws for unhealthy members; an "unknown" result gives the reason. If the group's etcd is not
    * declared, it is discovered on `instances`. The silent ones among them are not queried.
    */
-  observeQuorum(deployment: string, group: string, instances?: readonly DiagnosedInstance[]): Promise<GroupQuorum>;
+  observeQuorum(deployment: string, group: string, instances?: readonly GroupMember[]): Promise<GroupQuorum>;
   /**
    * Takes a snapshot from a healthy member, verifies it and stores it outside the cluster. `except` is used only if it is the only
    * one. On failure, the result gives the reason.

@@ -51,7 +51,7 @@ export const changeRules: readonly ChangeRule[] = [
   },
   {
     change: ["src/bosh", "templates/bosh"],
-    run: ["real/lab/bosh-pks", "real/lab/pks-lost-job-directory", "real/clis/bosh"],
+    run: ["real/lab/bosh-", "real/lab/pks-lost-job-directory", "real/clis/bosh"],
     note: "with a `bosh` CLI on PATH",
   },
   {

@@ -100,6 +100,8 @@ export const upstreamSources: Readonly<Record<string, Upstream>> = {
   "bosh/simulated/vm-lifecycle.ts: callAgent": director("agent_client.rb"),
   "bosh/simulated/vm-lifecycle.ts: agentTimeout": director("agent_client.rb"),
   "bosh/simulated/world.ts: isAgentResponsive": zonesLost,
+  "bosh/simulated/world.ts: isVmOn": zonesLost,
+  "bosh/simulated/world.ts: isProcessRunning": wiring,
   "bosh/simulated/world.ts: doesAgentReportState": director("problem_scanner/vm_scan_stage.rb"),
   "bosh/simulated/world.ts: canProcessRun": agent("jobsupervisor/monit_job_supervisor.go"),
   "bosh/simulated/world.ts: isVmExpected": director("models/instance.rb"),

@@ -11,9 +11,8 @@ import { snapshotFileName } from "../../etcd/plan/preserve";
 import { healthyVoters, type Planning } from "../../etcd/planning";
 import { type EtcdSaveSnapshotStep, saveSnapshot } from "../../etcd/steps/save-snapshot";
 import type { NodeObservation } from "../../nodes/observation";
-import type { DiagnosedInstance } from "../condition";
 import type { InstanceRef } from "../deployment";
-import type { GroupQuorum, QuorumAccess, SnapshotOutcome } from "../director-access";
+import type { GroupMember, GroupQuorum, QuorumAccess, SnapshotOutcome } from "../director-access";
 
 /** Open connections to the members of one group. Nodes are named by instance UUID. */
 export interface QuorumMembers {
@@ -35,7 +34,7 @@ export interface QuorumOptions {
 /** Returns access to the etcd of a deployment's instance groups. Use the result for one run only: it remembers the snapshots taken. */
 export function openQuorum({ etcds: declared, discover, open }: QuorumOptions): QuorumAccess {
   const etcds = { ...declared };
-  const known = new Map<string, readonly DiagnosedInstance[]>();
+  const known = new Map<string, readonly GroupMember[]>();
   const groupsWithSnapshot = new Set<string>();
   const withMembers = async <T>(
     deployment: string,

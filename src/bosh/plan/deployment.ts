@@ -25,12 +25,13 @@ import { type BoshStep, changedInstances } from "../step";
 import { isDisruptiveHarm } from "../steps/step-kind";
 import { causeBlocker, findCauses } from "./causes";
 import { diagnoseInstances, mustRun, strayProblems } from "./diagnosis";
-import { disruptiveSteps, type InstanceRemedy } from "./disruptive-steps";
+import { disruptiveSteps } from "./disruptive-steps";
 import { notApprovedBlocker } from "./escalation";
 import { consentsOf, gateBoshSteps } from "./gate";
 import { lostQuorums } from "./quorum";
 import { quorumGroupOf, withFoundGroups } from "./quorum-groups";
 import { chooseRemedy } from "./remedy";
+import type { InstanceRemedy } from "./remedy-parts";
 import { inTrialOrder } from "./trial";
 
 /** Plans the repair. Tests replace `choose` to show that the gate stops a faulty remedy. */

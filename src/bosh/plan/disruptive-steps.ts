@@ -2,14 +2,13 @@
 // lost, pause the resurrector, apply the remedies, resume the resurrector. The remedies of a batch share one cloud check (`bosh cck`).
 
 import type { DeploymentCase, DiagnosedCase } from "../bosh-plan";
-import type { DiagnosedInstance } from "../condition";
 import { compareInstances, instanceName } from "../deployment";
 import type { ProblemTarget } from "../resolution";
 import { pauseConfigName } from "../resurrection";
 import type { BoshStep } from "../step";
 import type { ResolveProblemsStep } from "../steps/cloud-check";
 import { isDestructive } from "../steps/step-kind";
-import type { RemedySteps } from "./remedy-parts";
+import type { InstanceRemedy } from "./remedy-parts";
 import { isResurrectionActive } from "./resurrection";
 import { inBatches } from "./trial";
 
@@ -17,11 +16,6 @@ import { inBatches } from "./trial";
 const monitorIntervalSeconds = 60;
 // A busy monitor may read them slightly later.
 const monitorGraceSeconds = 5;
-
-export interface InstanceRemedy {
-  readonly diagnosed: DiagnosedInstance;
-  readonly remedy: RemedySteps;
-}
 
 /** Returns the steps of the disruptive remedies, with the safeguards before and after them. */
 export function disruptiveSteps(given: DiagnosedCase, treatments: readonly InstanceRemedy[]): readonly BoshStep[] {

@@ -26,6 +26,11 @@ export interface RemedySteps {
   readonly harm: number;
 }
 
+export interface InstanceRemedy {
+  readonly diagnosed: DiagnosedInstance;
+  readonly remedy: RemedySteps;
+}
+
 export type Remedy =
   | RemedySteps
   | { readonly kind: "blocked"; readonly blocker: BoshBlocker }

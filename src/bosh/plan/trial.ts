@@ -14,8 +14,8 @@ import { changedInstances, harmOf } from "../step";
 import { harm, isDestructive, isDisruptiveHarm } from "../steps/step-kind";
 import { causeBlocker, zoneCauseOf } from "./causes";
 import { describeCondition } from "./diagnosis";
-import type { InstanceRemedy } from "./disruptive-steps";
 import { quorumGroupOf } from "./quorum-groups";
+import type { InstanceRemedy } from "./remedy-parts";
 
 /** Sorts by harm, and then puts the instances first that the deployment can best do without. An accepted failed trial comes last. */
 export function inTrialOrder(
