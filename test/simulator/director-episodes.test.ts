@@ -36,7 +36,7 @@ describe("a BOSH episode", function () {
     ]);
   });
 
-  it("reboots one VM of a dead zone with an ignored VM, and the rest once it is back [guard: bosh-trial-on-one-vm, bosh-failed-trial]", async () => {
+  it("reboots one VM of a dead zone with an ignored VM, and the rest once it is back [guard: bosh-trial-on-one-vm]", async () => {
     expect(await play(["bosh-ignore diego_cell/1", "zone-down diego_cell/0"])).to.deep.equal([
       ...["up", "resolveProblems diego_cell: failed", "zone-down", "follows the advice for zone-down"],
       ...["up", "resolveProblems diego_cell: done", "resolveProblems mysql, router: done"],

@@ -25,7 +25,7 @@ describe("a trial on one VM", () => {
     }
   });
 
-  it("goes on with the next VM once its failure is accepted", async () => {
+  it("goes on with the next VM once its failure is accepted [guard: bosh-failed-trial]", async () => {
     const site = openSite(cells);
     for (const cell of site.instances) fail(cell, "rep", cell.index === 0 ? "lost-quorum" : undefined);
     expect((await site.repair()).changed).to.deep.equal(["cell/0"]);
