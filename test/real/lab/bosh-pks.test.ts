@@ -85,19 +85,14 @@ describe("PKS masters behind a director", function () {
 
   const ways = [
     {
-      name: "refuses to repair a master while a peer is not voting, and leaves no user behind",
+      name: "deletes a master's VM only once its stopped peer votes again, and leaves no user behind",
       run: async () => {
-        const deletions = () =>
-          front.director.tasks.list().filter(({ description }) => description.startsWith("delete vm")).length;
-        const before = deletions();
         await front.breakFluentd(2);
         await host(1).run("systemctl stop monit; /var/vcap/jobs/bpm/bin/bpm stop etcd");
         try {
-          const output = await expectFailure(project.up());
-          expect(output).to.match(
-            /cannot repair \S+: .*(voters would be healthy|another member of 'master' is also down)/,
+          expect(await expectExit(project.up(), 0)).to.match(
+            /master-1: start etcd[\s\S]*3 of 3 voters agree[\s\S]*delete the VM/,
           );
-          expect(deletions()).to.equal(before);
           expect(await front.usersLeft()).to.deep.equal([]);
         } finally {
           await host(1).run("systemctl start monit");
