@@ -150,7 +150,13 @@ describe("a faulty session or pipe on real etcd", function () {
   }
 
   const repair = (nodes: NodeAccess, onEvent: (event: ConvergeEvent) => void = () => undefined) =>
-    converge({ controlPlane, nodes, clock: systemClock(), planner: planControlPlane, onEvent });
+    converge({
+      controlPlane,
+      nodes,
+      clock: systemClock(),
+      planner: (declared, seen) => planControlPlane(declared, seen),
+      onEvent,
+    });
 
   for (const { name, fault, request } of chooseCases("faults of the etcd pipe", pipeCases, (one) => one.fault))
     it(`neither trusts nor changes a healthy member whose pipe is ${name}`, async () => {

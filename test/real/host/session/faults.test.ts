@@ -92,7 +92,13 @@ describe("a faulty session on a real sshd", function () {
     }
 
     const repair = (nodes: NodeAccess) =>
-      converge({ controlPlane, nodes, clock: systemClock(), planner: planControlPlane, pollMs: 200 });
+      converge({
+        controlPlane,
+        nodes,
+        clock: systemClock(),
+        planner: (declared, seen) => planControlPlane(declared, seen),
+        pollMs: 200,
+      });
     return { root, controlPlane, read, count, withNodes, repair };
   }
 
