@@ -2,7 +2,7 @@
 //
 //   member    its peers                          the step
 //   down      anything                           runs
-//   other     all work                           runs, with consent if etcd cannot do without the member
+//   other     all work                           runs, with consent in a group of two, or for a single etcd
 //   other     enough work for a quorum           needs consent
 //   unknown   too few work                       needs consent
 //   works     too few work                       is refused
@@ -61,7 +61,7 @@ export function voteHazard(
       advice`give quorate access to the group's etcd, then run ${quorate("preview")} again`,
     );
   const [left, needed] = [peers.length - failing.length, majorityOf(voters.length)];
-  if (failing.length === 0 && (left >= needed || !group.hasEtcd)) return undefined;
+  if (failing.length === 0 && (left >= needed || (!group.hasEtcd && peers.length === 0))) return undefined;
   const interruption: Risk = {
     kind: "needed-vote",
     where,
@@ -70,7 +70,7 @@ export function voteHazard(
   };
   if (failing.length === 0) {
     const state = target.isSilent ? "may still serve" : "still serves";
-    const why = `its etcd ${state}, and the cluster is down without it; its persistent disk would be kept`;
+    const why = `its ${group.hasEtcd ? "etcd" : "member"} ${state}, and the cluster is down without it; its persistent disk would be kept`;
     return blocked("last-working-copy", why, "choose a time for the downtime", interruption);
   }
   const names = failing.map(({ member }) =>

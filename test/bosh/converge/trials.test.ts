@@ -114,6 +114,14 @@ describe("a repair", () => {
     expect((await site.repair()).refused).to.deep.equal(["quorum-would-be-lost"]);
   });
 
+  it("asks before it reboots one of two voters", async () => {
+    const site = openSite({ mysql: { ...mysql.mysql, size: 2 } });
+    change(hung, site.find("mysql/0"));
+    expect(await site.repair()).to.deep.equal({ refused: ["last-working-copy"], changed: [], down: [] });
+    site.accept();
+    expect(await site.repair()).to.deep.equal({ refused: [], changed: ["mysql/0"], down: [] });
+  });
+
   it("goes on beside an instance that stays in 'starting'", async () => {
     const site = openSite({ ...cells, ...routers });
     Object.assign(site.find("cell/0").vm.processes[0], { state: "starting" });
