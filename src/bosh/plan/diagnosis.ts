@@ -58,14 +58,14 @@ export function diagnoseInstances(
       const problems = attributed
         .filter(({ subject }) => subject !== undefined && isSameInstance(subject, instance))
         .map(({ problem }) => problem);
-      // After a failed start of a new VM, its agent says "running" and has no jobs. So does that of a group without jobs.
+      // An agent without jobs reports "running". That is a fault only if other instances of the group have jobs.
       const lacksJobs = listed?.jobState === "running" && listed.processes.length === 0 && withJobs.has(instance.group);
       const found = diagnose(placement, lacksJobs ? { ...listed, jobState: "unknown" } : listed, problems, monit);
       const action = observation.unfinished?.get(instanceName(instance));
       const shouldRun = action !== undefined || required.some((own) => isSameInstance(own, instance));
       let condition = found;
       if (found.kind === "stopped-on-purpose" && action !== undefined) condition = { kind: "left-stopped", action };
-      // Whoever stopped it may also have shut down the VM, or unmounted the disk.
+      // The operator who stopped the instance may also have shut down the VM, or unmounted the disk.
       else if (listed?.desiredState === "stopped" && instanceNeedsRepair(found) && !shouldRun)
         condition = { kind: "stopped-on-purpose", isHard: vmCid === undefined };
       const isLost = found.kind === "agent-unresponsive" || found.kind === "vm-missing";
