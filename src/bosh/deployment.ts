@@ -42,6 +42,8 @@ export interface InstancePlacement {
   readonly address?: string | undefined;
   /** False for errands and hard-stopped instances, which are expected to have no VM. */
   readonly expectsVm: boolean;
+  /** Read only for an instance that has a problem and was not listed. */
+  readonly desiredState?: string | undefined;
 }
 
 /** One of the director's own certificates. */

@@ -62,6 +62,8 @@ export interface DirectorAccess {
   observeDeployments(): Promise<Section<readonly string[]>>;
   /** Lists instances and VMs from the director's database, sorted by instance. Starts no task and queries no agent. */
   observePlacements(deployment: string): Promise<readonly InstancePlacement[]>;
+  /** Reads whether an instance should be "started", "stopped" or "detached". Starts no task and queries no agent. */
+  observeDesiredState(deployment: string, instance: InstanceRef): Promise<string>;
   /** Lists instances with their processes. Queues a task that queries every agent, so avoid it on an overloaded director. */
   observeInstances(deployment: string): Promise<InstancesOutcome>;
   /** Lists the locks. Returns "unknown" if the client has only team scopes. */

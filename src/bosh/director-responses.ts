@@ -164,6 +164,11 @@ export function parseCertificates(text: string): readonly DirectorCertificate[] 
   );
 }
 
+/** `GET /deployments/D/jobs/GROUP/ID`. Source: cloudfoundry/bosh director api/controllers/deployments_controller.rb. */
+export function parseDesiredState(text: string): string {
+  return decode(z.object({ state: z.string() }), text, "GET /deployments/D/jobs/GROUP/ID").state;
+}
+
 /** The NDJSON result of `GET /deployments/D/instances?format=full`. */
 export function parseInstances(text: string): readonly BoshInstance[] {
   return text

@@ -67,7 +67,7 @@ export const declaredResources = {
       finishedHandovers: z
         .array(z.string())
         .optional()
-        .describe("The `handover` of each BoshDeployment whose repair the last up went on with, after that of etcd."),
+        .describe("The `handover` of each BoshDeployment that the last up finished repairing once etcd ran."),
       lastAuthorities: recordedCasSchema.optional().describe("The key IDs of the CAs as of the last up, by path."),
       etcdVerdict: z
         .string()

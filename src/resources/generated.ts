@@ -109,7 +109,7 @@ export interface ControlPlaneOutputs {
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
   /** What up last applied, by node and by pod or file: image versions, and digests that tell an edit from a change on the node. */
   readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
-  /** The `handover` of each BoshDeployment whose repair the last up went on with, after that of etcd. */
+  /** The `handover` of each BoshDeployment that the last up finished repairing once etcd ran. */
   readonly finishedHandovers: pulumi.Output<readonly string[] | undefined>;
   /** The key IDs of the CAs as of the last up, by path. */
   readonly lastAuthorities: pulumi.Output<Readonly<Record<string, readonly string[]>> | undefined>;

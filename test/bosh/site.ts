@@ -69,12 +69,18 @@ export function openSite(groups: Readonly<Record<string, Group>>, workers = 3) {
     isResurrectorDeployed: false,
   });
   const { world } = director;
-  const reach = (wrap?: (access: DirectorAccess) => DirectorAccess) => new Operator({ director }, () => {}, wrap).reach;
+  const ssh = { canProbe: true };
+  const reach = (wrap?: (access: DirectorAccess) => DirectorAccess) => {
+    const clients = new Operator({ director }, () => {}, wrap).reach;
+    if (!ssh.canProbe) clients.instances.probeVms = async () => new Map();
+    return clients;
+  };
   const declared = { accept: [], isMassRecovery: false };
   let open: string[] = [];
   return {
     director,
     declared,
+    ssh,
     /** Accepts the risks that the last repair has printed, for all later ones. */
     accept: () => declared.accept.push(...open),
     instances: deployment.instances,

@@ -11,6 +11,7 @@ import {
   parseCertificates,
   parseConfigs,
   parseDeploymentNames,
+  parseDesiredState,
   parseInstances,
   parseLocks,
   parseManifest,
@@ -83,6 +84,10 @@ export function directorClient(
     observePlacements: async (deployment) => {
       const path = `${deploymentPath(deployment)}/instances`;
       return parsePlacements(await session.readText(path, `list the instances of ${deployment}`));
+    },
+    observeDesiredState: async (deployment, { group, id }) => {
+      const path = `${deploymentPath(deployment)}/jobs/${encodeURIComponent(group)}/${encodeURIComponent(id)}`;
+      return parseDesiredState(await session.readText(path, `read the state of ${group}/${id}`));
     },
     observeInstances: async (deployment) => {
       const path = `${deploymentPath(deployment)}/instances?format=full`;

@@ -17,12 +17,11 @@ type Evidence = Pick<BoshObservation, "manifest" | "otherAgents" | "quorums" | "
 export async function observeEvidence(
   declaration: BoshDeploymentDeclaration,
   reach: BoshClients,
-  listed: Pick<BoshObservation, "placements" | "instances" | "attempts">,
+  listed: Pick<BoshObservation, "placements" | "instances" | "attempts" | "manifest">,
   diagnoses: readonly DiagnosedInstance[],
 ): Promise<Evidence> {
   const { deployment } = declaration;
   const { director } = reach;
-  const manifest = await director.observeManifest(deployment);
   const otherAgents = isOutage(diagnoses, 1) ? await observeOtherAgents(director, deployment) : undefined;
   const quorums = new Map<string, GroupQuorum>();
   const probes = new Map<string, boolean>();
@@ -31,7 +30,7 @@ export async function observeEvidence(
       probes.set(name, answers);
   };
   let isMemberDown = false;
-  for (const group of withFoundGroups(declaration, { ...listed, manifest }).quorumGroups) {
+  for (const group of withFoundGroups(declaration, listed).quorumGroups) {
     const members = diagnoses.filter(({ instance }) => instance.group === group.group);
     // The check costs one ssh session per member.
     if (!members.some(({ condition }) => instanceNeedsRepair(condition) || condition.kind === "stopped-on-purpose"))
@@ -57,7 +56,7 @@ export async function observeEvidence(
       false,
     );
   const lastRepairId = isMemberDown ? (await director.observeAllTasks(deployment)).find(isRepairTask)?.id : undefined;
-  return { manifest, otherAgents, quorums, probes, lastRepairId };
+  return { manifest: listed.manifest, otherAgents, quorums, probes, lastRepairId };
 }
 
 function isRepairTask({ description, state }: DirectorTask): boolean {

@@ -6,10 +6,11 @@ import { type Section, valueIn } from "../../nodes/observation";
 import { type BoshAttempt, changedNothing, holdsPause } from "../attempt";
 import type { BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
 import { instanceNeedsRepair } from "../condition";
-import { type BoshInstance, instanceName, isSameInstance } from "../deployment";
+import { type BoshInstance, type InstancePlacement, instanceName, isSameInstance } from "../deployment";
 import type { BoshClients, DirectorAccess, IsHolderAlive, MonitObservation } from "../director-access";
 import { resolvesInParallel } from "../director-version";
 import type { FoundationLayout, FoundationObservation } from "../foundation";
+import type { ManifestSummary } from "../manifest-summary";
 import { diagnoseInstances, mustRun } from "../plan/diagnosis";
 import { discoverFoundation } from "../plan/discover-foundation";
 import { quorumGroupOf, withFoundGroups } from "../plan/quorum-groups";
@@ -34,13 +35,15 @@ export async function observeBosh(
   const { deployment } = declaration;
   const { director } = reach;
   const { version } = await director.observeDirector();
-  const placements = await director.observePlacements(deployment);
-  const vmCids = placements.map(({ vmCid }) => vmCid).filter((vmCid) => vmCid !== undefined);
+  const listedPlacements = await director.observePlacements(deployment);
+  const vmCids = listedPlacements.map(({ vmCid }) => vmCid).filter((vmCid) => vmCid !== undefined);
   const tasks = await workingTasks(director, deployment, vmCids);
   const recorded = await director.observeProblems(deployment);
   const resurrection = await observeResurrection(director, reach.isHolderAlive);
+  let reading: Promise<Section<ManifestSummary>> | undefined;
+  const readManifest = () => (reading ??= director.observeManifest(deployment));
   const scanned = declaration.isMassRecovery
-    ? await openProblems(declaration, director, placements, run.attempts)
+    ? await openProblems(declaration, readManifest, listedPlacements, run.attempts)
     : undefined;
   const { instances, notListed } =
     scanned === undefined
@@ -53,14 +56,19 @@ export async function observeBosh(
     if (isBusy || (jobState !== "failing" && jobState !== "unknown")) continue;
     monit.set(instanceName(instance), await reach.instances.observeMonit(deployment, instance));
   }
-  const stopped = (instances ?? [])
-    .filter(({ desiredState, isIgnored }) => desiredState !== "started" && !isIgnored)
+  const problems = scanned ?? valueIn(recorded);
+  const placements =
+    instances === undefined
+      ? await withDesiredStates(director, deployment, listedPlacements, problems)
+      : listedPlacements;
+  const stopped = (instances?.filter(({ isIgnored }) => !isIgnored) ?? placements)
+    .filter(({ desiredState = "started" }) => desiredState !== "started")
     .map(({ instance }) => instanceName(instance));
   const unfinished = await findUnfinishedActions(director, deployment, stopped);
   const observed = {
     placements,
     instances,
-    problems: scanned ?? valueIn(recorded),
+    problems,
     monit,
     unfinished,
     attempts: run.attempts,
@@ -73,10 +81,12 @@ export async function observeBosh(
   );
   const evidence =
     (needsRepair || hasListingFailed) && !isBusy
-      ? await observeEvidence(declaration, reach, observed, diagnoses)
+      ? await observeEvidence(declaration, reach, { ...observed, manifest: await readManifest() }, diagnoses)
       : { quorums: new Map(), probes: undefined };
-  // A silent VM that answers on the network may serve, so the listing must show first that the trial has helped.
-  if (scanned !== undefined && [...(evidence.probes?.values() ?? [])].includes(true))
+  // A silent VM may serve unless it is shown to be off, so the listing must then show that the trial has helped.
+  const answers = [...(evidence.probes?.values() ?? [])];
+  const isTried = run.attempts.some(({ step }) => changedInstances(step).length > 0);
+  if (scanned !== undefined && (answers.includes(true) || (isTried && answers.length === 0)))
     return observeBosh({ ...declaration, isMassRecovery: false }, reach, run);
   const areSeveral =
     declaration.isMassRecovery || diagnoses.filter(({ condition }) => instanceNeedsRepair(condition)).length > 1;
@@ -103,13 +113,32 @@ export async function observeBosh(
   };
 }
 
+/** Adds the desired state of each instance that has a problem, because a scan does not show `bosh stop`. */
+async function withDesiredStates(
+  director: DirectorAccess,
+  deployment: string,
+  placements: BoshObservation["placements"],
+  problems: readonly BoshProblem[] = [],
+): Promise<BoshObservation["placements"]> {
+  const named = new Set(problems.flatMap((problem) => problemInstance(problem, placements) ?? []).map(instanceName));
+  const completed: InstancePlacement[] = [];
+  for (const placement of placements) {
+    const { instance } = placement;
+    const isNamed = named.has(instanceName(instance)) || (placement.expectsVm && placement.vmCid === undefined);
+    completed.push(
+      isNamed ? { ...placement, desiredState: await director.observeDesiredState(deployment, instance) } : placement,
+    );
+  }
+  return completed;
+}
+
 /**
  * Returns the problems of a mass recovery's scan that are still to be resolved: none before the scan. Returns undefined once the listing
  * must take over: after the trial and the batch, after any failure, and if only members of quorum groups are left.
  */
 async function openProblems(
   declaration: BoshDeploymentDeclaration,
-  director: DirectorAccess,
+  readManifest: () => Promise<Section<ManifestSummary>>,
   placements: BoshObservation["placements"],
   attempts: readonly BoshAttempt[],
 ): Promise<readonly BoshProblem[] | undefined> {
@@ -124,8 +153,7 @@ async function openProblems(
       ? []
       : [{ problem, instance }];
   });
-  const manifest = await director.observeManifest(declaration.deployment);
-  const withGroups = withFoundGroups(declaration, { placements, instances: undefined, manifest });
+  const withGroups = withFoundGroups(declaration, { placements, instances: undefined, manifest: await readManifest() });
   // A scan skips the ignored instances, so only a listing shows whether any agent responds.
   const isMinority = 2 * open.length <= placements.length;
   const hasOthers = open.some(({ instance }) => quorumGroupOf(withGroups, instance) === undefined);

@@ -105,7 +105,8 @@ function quorumOfGroup(group: string, { input, assessment }: Planning, hasVerifi
   const instanceOf = (node: string | undefined): InstanceRef | undefined =>
     node === undefined ? undefined : { group, id: node };
   if (quorum === undefined) {
-    if (clusterState.kind !== "quorum-lost") return { kind: "unknown", why: clusterState.summary };
+    if (clusterState.kind !== "quorum-lost" || !clusterState.isConfirmed)
+      return { kind: "unknown", why: clusterState.summary };
     const lost = members.map(({ node }) => ({ instance: instanceOf(node), isHealthy: false }));
     return { kind: "known", voters: lost, leader: undefined, hasVerifiedSnapshot };
   }

@@ -66,7 +66,7 @@ export function diagnoseInstances(
       let condition = found;
       if (found.kind === "stopped-on-purpose" && action !== undefined) condition = { kind: "left-stopped", action };
       // The operator who stopped the instance may also have shut down the VM, or unmounted the disk.
-      else if (listed?.desiredState === "stopped" && instanceNeedsRepair(found) && !shouldRun)
+      else if ((listed ?? placement).desiredState === "stopped" && instanceNeedsRepair(found) && !shouldRun)
         condition = { kind: "stopped-on-purpose", isHard: vmCid === undefined };
       const isLost = found.kind === "agent-unresponsive" || found.kind === "vm-missing";
       const isSilent = vmCid !== undefined && (isLost || listed?.jobState === "unresponsive agent");

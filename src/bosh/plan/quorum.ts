@@ -13,11 +13,10 @@ import type { Hazard } from "../../core/gate";
 import { majorityOf } from "../../core/majority";
 import type { BoshBlocker, BoshBlockerReason, BoshCause, DiagnosedCase, QuorumGroup } from "../bosh-plan";
 import { type DiagnosedInstance, failingProcesses } from "../condition";
-import { type InstanceRef, instanceName, isSameInstance } from "../deployment";
+import { instanceName, isSameInstance } from "../deployment";
 import type { GroupQuorum } from "../director-access";
 import { needsDatabase } from "../foundation-components";
 import { harm, isDestructive } from "../steps/step-kind";
-import { zoneCauseOf } from "./causes";
 import { describeCondition } from "./diagnosis";
 import { isQuorumProcess, quorumGroupOf } from "./quorum-groups";
 
@@ -149,21 +148,16 @@ function isLost(quorum: GroupQuorum | undefined): boolean {
   return quorum?.kind === "known" && quorum.voters.every(({ isHealthy }) => !isHealthy);
 }
 
-function reportedVote({ observation, causes }: DiagnosedCase, member: DiagnosedInstance): Vote {
+function reportedVote({ observation }: DiagnosedCase, member: DiagnosedInstance): Vote {
   const { instance, vmCid, condition, isSilent } = member;
   const listed = observation.instances?.find((own) => isSameInstance(own.instance, instance));
   if (vmCid === undefined || condition.kind === "vm-missing" || listed?.jobState === "stopped") return "down";
   if (listed !== undefined && listed.desiredState !== "started" && listed.jobState !== "running") return "down";
-  if (isSilent) return (isOff(observation.probes, instance) ?? zoneCauseOf(causes, member)) ? "down" : "unknown";
+  if (isSilent) return observation.probes?.get(instanceName(instance)) === false ? "down" : "unknown";
   const states = listed?.processes.filter(({ name }) => isQuorumProcess(name)).map(({ state }) => state) ?? [];
   if (states.length === 0)
     return listed?.jobState === "running" && condition.kind !== "process-failing" ? "works" : "unknown";
   if (states.every((state) => state === "running")) return "works";
   // A process that monit does not monitor may run.
   return states.includes("failing") ? "down" : "unknown";
-}
-
-function isOff(probes: DiagnosedCase["observation"]["probes"], instance: InstanceRef): boolean | undefined {
-  const answers = probes?.get(instanceName(instance));
-  return answers === undefined ? undefined : !answers;
 }

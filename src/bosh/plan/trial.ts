@@ -137,7 +137,7 @@ function isProven(given: DiagnosedCase, target: DiagnosedInstance, level: number
   if (back.some(({ diagnosed }) => isHelped(diagnosed))) return true;
   const answers = given.observation.probes?.get(instanceName(target.instance));
   const isOff =
-    target.condition.kind === "vm-missing" || (answers === undefined ? wasSilent(given).has(target.zone) : !answers);
+    target.condition.kind === "vm-missing" || (answers === undefined ? zonesOff(given).has(target.zone) : !answers);
   return back.length > 0 && isOff;
 }
 
@@ -149,15 +149,19 @@ function isHelped({ condition, isSilent }: DiagnosedInstance): boolean {
   return !isSilent && !instanceNeedsRepair(condition) && condition.kind !== "starting";
 }
 
-/** Returns the zones in which no agent responded before this run. */
-const wasSilent = memoized((given: DiagnosedCase): ReadonlySet<string | undefined> => {
+/** Returns the zones in which no agent responded before this run, and whose probed VMs are all off. A large zone is only sampled. */
+const zonesOff = memoized((given: DiagnosedCase): ReadonlySet<string | undefined> => {
   const rebooted = triedInstances(given).filter(({ levels }) => levels.includes(harm.reboot));
   const responding = given.diagnoses.filter(
     (own) => own.vmCid !== undefined && !own.isSilent && !rebooted.some(({ diagnosed }) => diagnosed === own),
   );
-  return new Set(
-    rebooted.map(({ diagnosed }) => diagnosed.zone).filter((zone) => !responding.some((own) => own.zone === zone)),
-  );
+  const isOff = (zone: string | undefined): boolean => {
+    const answers = given.diagnoses
+      .filter((own) => own.zone === zone)
+      .map(({ instance }) => given.observation.probes?.get(instanceName(instance)));
+    return answers.includes(false) && !answers.includes(true) && !responding.some((own) => own.zone === zone);
+  };
+  return new Set(rebooted.map(({ diagnosed }) => diagnosed.zone).filter(isOff));
 });
 
 interface Tried {

@@ -96,6 +96,15 @@ const routes: readonly Route[] = [
     },
   ),
   jsonRoute("PUT", "/deployments/:/scan_and_fix", "deployment-admin", scanAndFix),
+  route(
+    "GET",
+    "/deployments/:/jobs/:/:",
+    "deployment-admin",
+    ({ director, parts: [name = "", job = "", key = ""] }) => {
+      const { index, id, state, disks } = director.instance(name, job, key);
+      return jsonResponse({ deployment: name, job, index, id, state, disks: disks.map(({ cid }) => cid) });
+    },
+  ),
   yamlRoute("PUT", "/deployments/:/jobs/:", "deployment-admin", changeState),
   yamlRoute("PUT", "/deployments/:/jobs/:/:", "deployment-admin", changeState),
   {

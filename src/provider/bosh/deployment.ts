@@ -136,7 +136,7 @@ export function boshDeploymentResource(openBosh: OpenBosh, masters = new Masters
           repair(inputs, context, result).catch((error) => ({ reasons: failureReasons(error), hasChanged: false }));
         masters.handOver(declaration.deployment, { id: handover, brokenJobs: brokenJobsOf(plan), finish });
       }
-      const later = handover === undefined ? [] : [`finish the repair after that of etcd (${handover})`];
+      const later = handover === undefined ? [] : [`finish the repair once etcd is repaired (${handover})`];
       const repairs = [...completedBoshSteps(result.attempts).map(renderBoshStepLine), ...later];
       const done = {
         ...recorded,

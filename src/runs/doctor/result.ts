@@ -31,6 +31,8 @@ export interface DeploymentDiagnosis {
   readonly availability?: string;
 }
 
+const agentsLimit = "BOSH does not report read-only disks or hung processes";
+
 /** The result of comparing the nodes with the stack's current declaration. */
 export interface Comparison extends Pick<RunResult, "outdated"> {
   readonly notes: readonly Finding[];
@@ -80,6 +82,7 @@ export function doctorResult(
     ...(unobserved.length === 0 ? [] : [`not observed: ${unobserved.join(" and ")}`]),
     ...(unchecked === 0 ? [] : [`${countText(unchecked, "preflight check")} could not run`]),
     ...skippedClauses({ skipped }),
+    ...(faults === 0 && observedCount > 0 && others.length > 0 && !isIncomplete ? [agentsLimit] : []),
     ...(seen?.availability === undefined ? [] : [seen.availability]),
     ...(seen?.isPartlyRead === true ? ["some director data could not be read (see the notes)"] : []),
     ...(outdated === undefined ? [] : [outdatedVerdict]),

@@ -79,11 +79,7 @@ function rulesFor(
   const answering = voting.filter((member) => isAgentResponsive(world, member));
   return {
     "disk-before-jobs": kind === "start-without-disk",
-    "set-aside":
-      instance.isIgnored ||
-      (instance.state === "stopped" &&
-        kind === "reboot" &&
-        (isAgentResponsive(world, instance) || !site.declaration.isMassRecovery)),
+    "set-aside": instance.isIgnored || (instance.state === "stopped" && kind === "reboot"),
     "others-spared": isHealthy,
     "director-first": isDirectorBroken && isVmOn(world, instance) && !accepted.includes("defeated-remedy"),
     "dead-zone-kept":

@@ -46,6 +46,26 @@ describe("a trial on one VM", () => {
       expect((await site.repair()).down).to.deep.equal(["router/0"]);
     });
 
+  for (const isMassRecovery of [false, true])
+    it(`takes no VM for off that could not be probed${isMassRecovery ? ", in a mass recovery" : ""}`, async () => {
+      const site = openSite({ cell: { size: 3, jobs: ["rep"] }, router: { ...routers.router, size: 7 } });
+      site.declared.isMassRecovery = isMassRecovery;
+      site.ssh.canProbe = false;
+      for (const instance of site.instances.filter(({ zone }) => zone === "z1")) {
+        instance.hindered = { process: instance.jobs[0], by: "expired-certificate" };
+        change(hung, instance);
+      }
+      expect((await site.repair()).down).to.have.length(1);
+    });
+
+  it("reboots no member of a silent zone that the quorum may need and that could not be probed", async () => {
+    const site = openSite({ mysql: { ...mysql.mysql, hasOwnZones: false }, ...routers });
+    site.find("router/0").zone = "z2";
+    site.ssh.canProbe = false;
+    change(hung, ...site.instances.slice(0, 3));
+    expect(await site.repair()).to.deep.equal({ refused: ["quorum-would-be-lost"], changed: [], down: [] });
+  });
+
   it("recovers a zone whose first VM is damaged", async () => {
     const site = openSite({ ...cells, ...routers });
     cutZonePower(site.director.world, "z1");
@@ -54,12 +74,14 @@ describe("a trial on one VM", () => {
     expect(await site.repair()).to.deep.include({ refused: [], down: [] });
   });
 
-  it("counts the failed reboot of a stopped instance, which a scan does not tell apart", async () => {
+  it("leaves a stopped instance alone, although a scan does not tell it apart", async () => {
     const site = openSite({ ...cells, router: { size: 7, jobs: ["gorouter"], hasOwnZones: true } });
     site.declared.isMassRecovery = true;
     site.find("router/0").state = "stopped";
     cutZonePower(site.director.world, "z1");
-    expect(await site.repair()).to.deep.include({ refused: ["zone-down"], changed: ["router/0"] });
+    const { refused, changed } = await site.repair();
+    expect(refused).to.deep.equal(["zone-down"]);
+    expect(changed).to.have.length(1).and.not.include("router/0");
   });
 
   it("keeps the only VM of a zone that the IaaS cannot reboot", async () => {
