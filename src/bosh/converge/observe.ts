@@ -64,6 +64,9 @@ export async function observeBosh(
   const stopped = (instances?.filter(({ isIgnored }) => !isIgnored) ?? placements)
     .filter(({ desiredState = "started" }) => desiredState !== "started")
     .map(({ instance }) => instanceName(instance));
+  const list = () => observeBosh({ ...declaration, isMassRecovery: false }, reach, run);
+  // `openProblems` has counted the stopped instances among those to repair.
+  if (scanned !== undefined && stopped.length > 0) return list();
   const unfinished = await findUnfinishedActions(director, deployment, stopped);
   const observed = {
     placements,
@@ -86,8 +89,7 @@ export async function observeBosh(
   // A silent VM may serve unless it is shown to be off, so the listing must then show that the trial has helped.
   const answers = [...(evidence.probes?.values() ?? [])];
   const isTried = run.attempts.some(({ step }) => changedInstances(step).length > 0);
-  if (scanned !== undefined && (answers.includes(true) || (isTried && answers.length === 0)))
-    return observeBosh({ ...declaration, isMassRecovery: false }, reach, run);
+  if (scanned !== undefined && (answers.includes(true) || (isTried && answers.length === 0))) return list();
   const areSeveral =
     declaration.isMassRecovery || diagnoses.filter(({ condition }) => instanceNeedsRepair(condition)).length > 1;
   const maxInFlight =

@@ -101,6 +101,7 @@ export function openNodesByShells(
       return "kind" in connection ? undefined : connection.openApi?.(node, kubeconfigs);
     },
     copyWal: (node, ...paths) => withConnection(node, async (nodes) => nodes.copyWal?.(node, ...paths)),
+    recordRestore: (node, record) => withConnection(node, async (nodes) => nodes.recordRestore?.(node, record)),
     lock: (node) => withConnection(node, async (nodes) => (await nodes.lock?.(node)) ?? ({ kind: "held" } as const)),
     unlock: async (node) => {
       if (connections.has(node)) await withConnection(node, async (nodes) => nodes.unlock?.(node));
