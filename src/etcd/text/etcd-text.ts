@@ -3,16 +3,18 @@
 import { tableLines } from "../../core/table";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import type { EtcdAssessment } from "../assessment";
-import { answered } from "../observation";
+import { answered, type EtcdObservation } from "../observation";
 
 /** Renders a table like `endpoint status`, with one row per node. The last line names the leader. */
 export function renderEndpoints(assessment: EtcdAssessment, observations: readonly NodeObservation[]): string {
-  const rows = assessment.members.map((member) => {
-    const etcd = valueIn(observedNode(observations, member.node)?.etcd);
+  const seen = assessment.members.map(({ node }) => valueIn(observedNode(observations, node)?.etcd));
+  const hashes = comparableHashes(seen);
+  const rows = assessment.members.map((member, index) => {
+    const etcd = seen[index];
     const status = answered(etcd?.status);
     const { memberId, version, raftTerm, revision } = status ?? {};
     const isLeader = status && member.isLeader;
-    const hash = status && answered(etcd?.hash)?.hash;
+    const hash = status && hashes[index];
     const cells = [memberId, version, isLeader, raftTerm, revision, hash].map((value) => String(value ?? "-"));
     return [member.node, member.name, ...cells, member.state];
   });
@@ -25,4 +27,14 @@ export function renderEndpoints(assessment: EtcdAssessment, observations: readon
       ? `etcd is healthy: ${summary}${leader === undefined ? "" : ` (${leader.node})`}`
       : `etcd is not healthy (${kind}): ${summary}${leader === undefined ? "" : `; the leader is ${leader.node}`}`;
   return [...tableLines([head, ...rows]), last].join("\n");
+}
+
+/** Returns each member's hash, if they all cover the same revisions. While clients write, the newest hashes differ on healthy members. */
+function comparableHashes(members: readonly (EtcdObservation | undefined)[]): readonly (string | undefined)[] {
+  const newest = members.map((etcd) => answered(etcd?.hash));
+  const earlier = newest.map((own) => own && { ...own, hash: undefined, revision: undefined, ...own.earlier });
+  const comparable = [newest, earlier].find(
+    (all) => new Set(all.flatMap((own) => (own ? `${own.revision} ${own.compactRevision}` : []))).size === 1,
+  );
+  return comparable?.map((own) => own?.hash) ?? [];
 }
