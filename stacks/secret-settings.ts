@@ -1,6 +1,7 @@
 // The settings that hold credentials. They are separate from `quorate:nodes` and `quorate:etcd`, so that only they have to be encrypted.
 
 import { z } from "zod";
+import { containsPrivateKey } from "../src/backup/private-key";
 import { isJsonObject, type JsonObject, type JsonValue, mapValues, objectAt } from "../src/core/json";
 
 function secretSetting(meaning: string, fallback: string) {
@@ -21,10 +22,14 @@ export const secretSettings = {
     "QUORATE_SUDO_PASSWORD, or a prompt",
   ),
   etcdPassword: secretSetting("The password of the etcd user in `etcd.client.user`.", "QUORATE_ETCD_PASSWORD"),
+  backupKey: secretSetting(
+    "The age private key or the passphrase that opens the backup of `etcd.restore`.",
+    "the key in the file that QUORATE_AGE_IDENTITY_FILE names",
+  ),
 };
 
 function setCommand(name: string): string {
-  return `\`quorate config set --secret quorate:${name}${name === "privateKey" ? " < KEY_FILE" : ""}\``;
+  return `\`quorate config set --secret quorate:${name}${name.endsWith("Key") ? " < KEY_FILE" : ""}\``;
 }
 
 /** Returns an error for each credential that is not encrypted, or is inside a node's access. */
@@ -40,6 +45,9 @@ export function findMisplacedSecrets(settings: JsonObject, isEncrypted: (name: s
   }
   if (objectAt(settings, "etcd", "client").password !== undefined)
     errors.push(`quorate:etcd: must not contain client.password; remove it, and run ${setCommand("etcdPassword")}`);
+  const { privateKey, passphrase } = objectAt(settings, "etcd", "restore", "source");
+  if ((privateKey ?? passphrase) !== undefined)
+    errors.push(`quorate:etcd: must not contain the backup's key; remove it, and run ${setCommand("backupKey")}`);
   return errors;
 }
 
@@ -54,9 +62,18 @@ function hasAccessWith(secret: string, value: JsonValue): boolean {
 }
 
 /** Moves each credential to the inputs that use it, including the access to retired members. */
-export function distributeSecrets({ privateKey, sudoPassword, etcdPassword, ...settings }: JsonObject): JsonObject {
+export function distributeSecrets({
+  privateKey,
+  sudoPassword,
+  etcdPassword,
+  backupKey,
+  ...settings
+}: JsonObject): JsonObject {
+  const isAgeKey = containsPrivateKey(String(backupKey));
   const withSecrets = (value: JsonValue): JsonValue => {
     if (!isJsonObject(value)) return value;
+    if (value.kind === "backup" && backupKey !== undefined)
+      return { ...value, [isAgeKey ? "privateKey" : "passphrase"]: backupKey };
     if (!isShellAccess(value)) return mapValues(value, withSecrets);
     const needsKey = privateKey !== undefined && value.kind === "ssh" && value.identityFile === undefined;
     return { ...value, ...(needsKey && { privateKey }), ...(sudoPassword !== undefined && { sudoPassword }) };

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { parse } from "yaml";
 import type { z } from "zod";
-import { etcdRestoreSchema } from "../src/etcd/declaration";
+import { declaredRestoreSchema } from "../src/etcd/declaration";
 import { backupConfig } from "../stacks/backup";
 import { cloudFoundryConfig } from "../stacks/cloud-foundry";
 import { kubeadmConfig } from "../stacks/kubeadm";
@@ -113,7 +113,7 @@ describe("the declarations in the documents", () => {
       const restore = value["quorate:etcd"]?.restore;
       const results = [
         ...(topology === undefined ? [] : [topologies[topology]?.safeParse({ topology, ...config })]),
-        ...(restore === undefined ? [] : [etcdRestoreSchema.safeParse(restore)]),
+        ...(restore === undefined ? [] : [declaredRestoreSchema.safeParse(restore)]),
       ];
       return results.flatMap((result) => (result?.success ? [] : [`${name}: ${result?.error.message}`]));
     });

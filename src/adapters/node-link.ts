@@ -8,7 +8,7 @@ import { withEtcdctlLogin } from "./etcd-client/etcdctl-login";
 import { StoppedMembers } from "./etcd-client/stopped-members";
 import { type NodeObserver, openObserver } from "./node-observer";
 import type { NodeShell } from "./node-shell";
-import { applyThrough, collectThrough, deliverThrough, type RunScript } from "./script-run";
+import { applyThrough, collectThrough, deliverThrough, type RunScript, recordThrough } from "./script-run";
 import { withVerboseLog } from "./verbose-nodes";
 import { watchNode } from "./watch-node";
 
@@ -56,6 +56,7 @@ export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (no
       (require("./api-client") as typeof import("./api-client")).openApiClient(open(node).link, kubeconfigs),
     copyWal: async (node, ...paths) =>
       (require("./wal-download") as typeof import("./wal-download")).downloadWal(open(node).link, ...paths),
+    recordRestore: (node, record) => recordThrough(open(node).link.run, node, controlPlane.archiveDirectory, record),
     lock: async (node) => open(node).link.lock(),
     unlock: async (node) => opened.get(node)?.link.unlock(),
     apply: async (step) => {

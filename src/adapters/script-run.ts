@@ -8,6 +8,7 @@ import {
   type Operator,
   renderCollectScript,
   renderDeliverScript,
+  renderRecordScript,
   renderStepScript,
 } from "../control-plane/text/step-script";
 import { userName } from "../core/account";
@@ -18,6 +19,7 @@ import { stepTimeoutSeconds } from "../etcd/database-size";
 import { snapshotMismatchMessage } from "../etcd/steps/collect-snapshot";
 import { nodeObservationVersion, type UnreachableNode } from "../nodes/observation";
 import { parseLock } from "../nodes/probe/host";
+import type { RestoreRecord } from "../nodes/restore-record";
 import type { ProcessEnd } from "./channel";
 import { isCutOff, localFiles } from "./local-files";
 
@@ -53,6 +55,20 @@ export async function applyThrough(run: RunScript, step: AppliedStep): Promise<S
   const secondsMax = stepTimeoutSeconds(step);
   const result = await run(renderStepScript(step, thisOperator(), boundary), secondsMax);
   if ("kind" in result) return { kind: "interrupted", message: result.message };
+  return outcomeOf(step, result, Buffer.from(result.stdout).toString("utf8"), boundary, secondsMax);
+}
+
+/** Writes or removes the record of a restore. Node failures are returned, not thrown. */
+export async function recordThrough(
+  run: RunScript,
+  node: string,
+  directory: string,
+  record: RestoreRecord | undefined,
+): Promise<StepOutcome> {
+  const [boundary, secondsMax] = [newBoundary(), 60];
+  const result = await run(renderRecordScript(directory, record, thisOperator(), boundary), secondsMax);
+  if ("kind" in result) return { kind: "interrupted", message: result.message };
+  const step = { kind: `recording the restore on ${node}`, node };
   return outcomeOf(step, result, Buffer.from(result.stdout).toString("utf8"), boundary, secondsMax);
 }
 

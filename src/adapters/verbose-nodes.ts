@@ -21,7 +21,12 @@ export function withVerboseLog(nodes: NodeAccess): NodeAccess {
         () => nodes.observe(node, wish),
         describeObservation,
       ),
-    ...knownFields({ watch: nodes.watch, checkApi: nodes.checkApi, openEtcd: nodes.openEtcd }),
+    ...knownFields({
+      watch: nodes.watch,
+      checkApi: nodes.checkApi,
+      recordRestore: nodes.recordRestore,
+      openEtcd: nodes.openEtcd,
+    }),
     ...knownFields({ openApi: nodes.openApi, copyWal: nodes.copyWal, lock: nodes.lock, unlock: nodes.unlock }),
     apply: (step) =>
       logged(

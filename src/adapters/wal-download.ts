@@ -4,7 +4,6 @@ import { createWriteStream, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { newestArchive } from "../control-plane/node-access";
 import { oneLine } from "../core/printable";
 import type { StepOutcome } from "../core/step";
 import { renderTemplate } from "../core/template";
@@ -43,13 +42,7 @@ async function download(
     () => undefined,
     (error: Error) => error.message,
   );
-  const [first = "", inArchive] = source.directory.split(`/${newestArchive}/`);
-  const variables = {
-    file: source.file,
-    directory: inArchive ?? first,
-    archives: inArchive === undefined ? "" : first,
-  };
-  const run = await link.run(renderTemplate("etcd/probe/read-wal", variables), transferSecondsMax, { output });
+  const run = await link.run(renderTemplate("etcd/probe/read-wal", source), transferSecondsMax, { output });
   // The stream is still open if the script never started.
   if (!output.writableEnded) output.destroy();
   const writeError = await writing;

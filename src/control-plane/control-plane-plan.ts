@@ -11,6 +11,7 @@ import type { NodeDrift } from "../nodes/drift";
 import { isFileDrift } from "../nodes/files/drift";
 import type { LiveChange } from "../nodes/live-change";
 import type { Obstacle } from "../nodes/obstacle";
+import type { RestoreRecord } from "../nodes/restore-record";
 import type { controlPlaneReasons } from "./blocker-reasons";
 import type { Step, WaitStep } from "./step";
 
@@ -47,6 +48,12 @@ export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {
   readonly differences?: readonly PlannedDifference[];
   /** The edits and reverts that follow the repairs. They are only shown, and are planned again once the repairs have ended. */
   readonly laterSteps?: readonly Step[];
+  /** The record of a restore that `nodes` lack. If it is undefined, theirs is removed. `isRecorded`: another node has it. */
+  readonly restoreRecord?: {
+    readonly record: RestoreRecord | undefined;
+    readonly nodes: readonly string[];
+    readonly isRecorded: boolean;
+  };
   /** True if the plan must be made again with the results of the API checks. */
   readonly needsApiChecks?: true;
   /** The etcd assessment and sub-plan. Undefined if etcd is not declared. */

@@ -7,6 +7,7 @@ import type { FailedAnswer } from "../etcd/observation";
 import type { ApiCheckRequest } from "../nodes/api/checks";
 import type { ApiClient } from "../nodes/api/client";
 import type { NodeObservation, ObservedNode } from "../nodes/observation";
+import type { RestoreRecord } from "../nodes/restore-record";
 import type { CheckedApi, ExtraSections, SectionName, SectionRequests } from "./sections";
 import type { AppliedStep, CollectStep, DeliverStep } from "./step";
 
@@ -32,9 +33,6 @@ export interface WatchRequest {
   /** Ends the watch early, because another node has changed. */
   readonly signal: AbortSignal;
 }
-
-/** In a path for `copyWal`, this stands for the newest entry of an archive directory. */
-export const newestArchive = "NEWEST";
 
 export interface NodeAccess {
   /** Probes one node without changing it. Never throws for a faulty node: an unreachable node is a valid observation. */
@@ -66,6 +64,8 @@ export interface NodeAccess {
   lock?(node: string): Promise<LockOutcome>;
   /** Releases the node's lock without waiting for the node. */
   unlock?(node: string): Promise<void>;
+  /** Replaces the node's record of a restore, or removes it. Takes the lock as a step does. Never throws for a faulty node. */
+  recordRestore?(node: string, record: RestoreRecord | undefined): Promise<StepOutcome | undefined>;
   /** Applies one step and returns its outcome. Never throws for a faulty node. Like `deliver`, it throws for a forecast. */
   apply(step: AppliedStep): Promise<StepOutcome>;
   /**

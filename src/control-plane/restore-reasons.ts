@@ -8,6 +8,17 @@ export const restoreReasons = {
     act: "Run `quorate up`. For lost files, run `quorate restore --files-only`. For deleted objects, run `quorate undelete`.",
     avoid: "Add --roll-back only if you want to discard every write since the backup.",
   },
+  "restore-unfinished": {
+    meaning: "A restore has begun, and the cluster is not whole yet. Every node has a record of it.",
+    cause: "The run was killed, cancelled or disconnected, or one of its steps failed.",
+    act: "Run `quorate restore --finish` or `quorate restore --go-back`, from any machine.",
+    avoid: "The restore stops etcd and the API servers, so do not follow the advice for those symptoms first.",
+  },
+  "restore-none-unfinished": {
+    meaning: "`quorate restore --finish` or `--go-back` changes nothing, because no unfinished restore is recorded.",
+    cause: "Another operator has ended the restore, or its records are damaged or on nodes that do not answer.",
+    act: "Run `quorate doctor`.",
+  },
   "restore-ca-in-use": {
     meaning:
       "A restore would replace the CA or the encryption configuration under a running etcd member that it cannot stop first. No file is written.",

@@ -16,6 +16,8 @@ const restoreSourceSchema = z.discriminatedUnion("kind", [
     .object({ kind: z.literal("snapshot"), file: z.string().describe("A file on the machine that runs Quorate.") })
     .describe("`--snapshot FILE`."),
   z.object({ kind: z.literal("survivor"), node }).describe("`--survivor NODE`."),
+  z.object({ kind: z.literal("finish") }).describe("`--finish`."),
+  z.object({ kind: z.literal("go-back") }).describe("`--go-back`."),
   z
     .object({ kind: z.literal("data-directory"), node, path: z.string().describe("The directory on the node.") })
     .describe("`--data-dir NODE:PATH`."),
@@ -114,6 +116,7 @@ function restoreOptions(action: RestoreAction): readonly string[] {
     ...(source.kind === "snapshot" ? ["--snapshot", source.file] : []),
     ...(source.kind === "survivor" ? ["--survivor", source.node] : []),
     ...(source.kind === "data-directory" ? ["--data-dir", `${source.node}:${source.path}`] : []),
+    ...(source.kind === "finish" || source.kind === "go-back" ? [`--${source.kind}`] : []),
     ...(rollBack === true ? ["--roll-back"] : []),
     ...(filesOnly === true ? ["--files-only"] : []),
     ...(files === undefined ? [] : ["--files", files]),

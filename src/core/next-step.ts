@@ -28,12 +28,13 @@ export interface Situation {
   readonly findings: readonly StoredFinding[];
   /** How to run the plan. Undefined if the plan changes nothing, or has already run. */
   readonly repair?: Advice | undefined;
-  /** True if a restore was interrupted. No other advice takes that into account. */
+  /** True if a restore of release 0.3.0 or earlier was interrupted. No other advice takes that into account. */
   readonly hasUnfinishedRestore?: boolean | undefined;
 }
 
 const stages = [
   "other-run",
+  "unfinished-restore",
   "machines",
   "data-and-keys",
   "access",
@@ -48,6 +49,8 @@ const stages = [
 ] as const;
 
 type Stage = (typeof stages)[number];
+
+export const unfinishedRestoreCode = "restore-unfinished";
 
 /** BOSH cannot reach the machines, so nothing else is known about them. */
 const machineCodes = ["agents-silent", "director-certificate-expired", "zone-down"];
@@ -118,6 +121,7 @@ function stageOfRefusal(blocker: Refusal): Stage {
 function stageOfFault(finding: StoredFinding, hasRepair: boolean): Stage {
   const { code, about } = finding;
   if (code === undefined) return "symptom";
+  if (code === unfinishedRestoreCode) return "unfinished-restore";
   if (isInconclusiveCode(code)) return "inconclusive";
   if (machineCodes.includes(code) && !hasRepair) return "machines";
   // A repair would fail on a full disk or with a wrong clock.

@@ -4,6 +4,7 @@
 import { z } from "zod";
 import { accessSchema } from "../nodes/declaration";
 import { ownerName } from "../nodes/names";
+import { backupSourceSchema } from "./backup-source";
 import { clientSchema } from "./declared-client";
 import { absolutePath, certificateSchema, name, url, word, writerSchema } from "./declared-fields";
 import { uidPattern } from "./kube-system";
@@ -83,13 +84,13 @@ const restoreSource = z.discriminatedUnion("kind", [
         .regex(/^[0-9a-f]{64}$/, "must be 64 lower-case hex digits")
         .describe("SHA-256 checksum of the file."),
       revision: z.number().int().min(1).describe("The snapshot's revision, as printed by `snapshot status`."),
-      node: name.optional().describe("The node to restore first. Default: the first member by name."),
-      replacesClusters: z
-        .array(z.string().regex(/^[0-9a-f]{1,16}$/, "must be a cluster ID in hex"))
+      description: z
+        .string()
+        .min(1)
         .optional()
-        .describe(
-          "Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none.",
-        ),
+        .describe("How the nodes' record of the restore names the source. Default: `file`."),
+      node: name.optional().describe("The node to restore first. Default: the first member by name."),
+      replacesClusters: backupSourceSchema.shape.replacesClusters,
       authorities: z
         .array(z.string().min(1))
         .optional()
@@ -116,21 +117,28 @@ const restoreSource = z.discriminatedUnion("kind", [
     .meta({ id: "EtcdSurvivorSource", description: "The data of a surviving member." }),
 ]);
 
-export const etcdRestoreSchema = z
-  .strictObject({
-    name: z
-      .string()
-      .regex(/^[a-z0-9][a-z0-9-]{2,40}$/, "must be 3 to 41 lower-case letters, digits and '-'")
-      .describe(
-        "A unique name for this restore. The new cluster token is derived from the name, so each name can be used only once.",
-      ),
-    source: restoreSource.describe("The data to restore from."),
-    otherCluster: z
-      .boolean()
-      .optional()
-      .describe(
-        "Confirms that the undeclared voters in the nodes' data are gone for good. Default: the restore is refused if they could keep a quorum of their own.",
-      ),
+export const etcdRestoreSchema = z.strictObject({
+  name: z
+    .string()
+    .regex(/^[a-z0-9][a-z0-9-]{2,40}$/, "must be 3 to 41 lower-case letters, digits and '-'")
+    .describe(
+      "A unique name for this restore. The new cluster token is derived from the name, so each name can be used only once.",
+    ),
+  source: restoreSource.describe("The data to restore from."),
+  otherCluster: z
+    .boolean()
+    .optional()
+    .describe(
+      "Confirms that the undeclared voters in the nodes' data are gone for good. Default: the restore is refused if they could keep a quorum of their own.",
+    ),
+});
+
+/** A backup is opened before the plan, which then has a snapshot source in its place. */
+export const declaredRestoreSchema = etcdRestoreSchema
+  .extend({
+    source: z
+      .discriminatedUnion("kind", [...restoreSource.options, backupSourceSchema])
+      .describe("The data to restore from."),
   })
   .meta({ id: "EtcdRestore", description: "Opt-in to rebuild the cluster when its quorum is lost." });
 
@@ -202,7 +210,7 @@ export const etcdDeclarationSchema = z
       .optional()
       .describe("The directory on the operator's machine for snapshots that are collected before a restore."),
     keptSnapshots: word.optional().describe("The old name of `storedSnapshots`, from the first release."),
-    restore: etcdRestoreSchema
+    restore: declaredRestoreSchema
       .optional()
       .describe(
         "Allows restoring the cluster from this source, and only this source, after quorum is lost. Default: no restore is allowed.",
@@ -248,7 +256,10 @@ export const etcdDeclarationSchema = z
       for (const [node, { client }] of Object.entries(etcd[group] ?? {}))
         if ((client?.user ?? client?.password) !== undefined)
           refuse([group, node, "client"], "must have no user or password: set them in etcd.client, for all members");
-    const restoreNode = etcd.restore?.source.node;
+    const source = etcd.restore?.source;
+    if (source?.kind === "backup" && (source.id === undefined) === (source.at === undefined))
+      refuse(["restore", "source"], "must have either id or at");
+    const restoreNode = source?.node;
     // Allow a retired node as the source, because it may have the newest data.
     if (restoreNode !== undefined && (etcd.members[restoreNode] ?? etcd.retired?.[restoreNode]?.access) === undefined)
       refuse(["restore", "source", "node"], "must be a node in members, or a retired node with access");
@@ -267,4 +278,9 @@ export type EtcdDeclarationInput = Readonly<z.input<typeof etcdDeclarationSchema
 /** Checks whether the declaration marks this member's data as damaged. */
 export function isListedForReplacement({ replaceMemberIds = [] }: EtcdDeclaration, id: MemberId | undefined): boolean {
   return replaceMemberIds.some((listed) => isSameId(parseHexId(listed), id));
+}
+
+/** Returns the declared restore, unless it names a backup that has not been opened. */
+export function openedRestore({ restore }: Pick<EtcdDeclaration, "restore">): EtcdRestore | undefined {
+  return restore?.source.kind === "backup" ? undefined : (restore as EtcdRestore | undefined);
 }

@@ -26,6 +26,8 @@ export interface EtcdPlanInput {
   /** One view for every declared member. */
   readonly views: readonly EtcdNodeView[];
   readonly history: EtcdHistory;
+  /** The highest revision that the nodes' record of a restore has. */
+  readonly recordedRevision?: number | undefined;
   /** Absent: no risk is accepted. */
   readonly consents?: Consents;
   /** The probe timeout that was used, for the advice in timeout messages. Absent: the default. */

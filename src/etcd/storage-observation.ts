@@ -61,6 +61,10 @@ export const storageFields = {
     .describe(
       "Unused member directories in or next to the data directory, such as member.bak, or named by etcd's definition. Absent: none.",
     ),
+  archives: z
+    .array(z.object({ path: z.string(), writtenAtSeconds: z.number(), clusterId: z.string() }))
+    .optional()
+    .describe("The data that Quorate has archived on this node, newest first, without quarantined data. Absent: none."),
   emptyPaths: z
     .array(z.string())
     .optional()

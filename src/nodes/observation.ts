@@ -13,6 +13,7 @@ import { filesObservationSchema } from "./files/observation";
 import { installedSoftwareSchema, registrationSchema } from "./machine";
 import { managerNames } from "./managers";
 import { seconds, serviceReportSchema } from "./managers/service-manager";
+import { restoreRecordSchema } from "./restore-record";
 
 /** The schema version. Increase it when a field is removed or changes meaning, but not for a new optional field. */
 export const nodeObservationVersion = 1;
@@ -169,6 +170,9 @@ export const observedNodeSchema = z.object({
     .describe("The etcd that a search of the node found. Absent if there is none, or if no search was requested."),
   files: section(filesObservationSchema).optional().describe("Absent unless files are declared or searched for."),
   residue: section(z.array(residueSchema)),
+  restore: section(restoreRecordSchema)
+    .optional()
+    .describe("The record of the cluster's last restore. Absent if there is none, and unknown if it is damaged."),
   certificates: section(certificatesSchema)
     .optional()
     .describe("Absent unless certificates or an API server pod are declared."),

@@ -6,6 +6,7 @@ import { certificatesSchema } from "../certificates/observation";
 import type { JsonObject } from "../core/json";
 import { managerNames } from "./managers";
 import { manifestContentSchema, observedNodeSchema, unreachableNodeSchema } from "./observation";
+import { restoreRecordSchema } from "./restore-record";
 import { diskSchema } from "./simulated-disk";
 
 const milliseconds = z.number().int().describe("Virtual Unix time, milliseconds.");
@@ -131,6 +132,7 @@ const nodeSchema = z.object({
   contents: z.record(z.string(), z.string()).optional().describe("Base64 contents of transferable files, by path."),
   certificates: certificatesSchema.optional().describe("Absent if certificates are not simulated."),
   deliveredArchive: z.string().optional().describe("The checksum of the last archive that a restore has installed."),
+  restore: restoreRecordSchema.optional().describe("The record of the last restore."),
   wasReset: z.boolean().optional().describe("`kubeadm reset` was run on the node."),
   images: z.array(imageSchema),
   containers: z.array(containerSchema),

@@ -1127,7 +1127,7 @@ export interface EtcdRestoreArgs {
   /** A unique name for this restore. The new cluster token is derived from the name, so each name can be used only once. */
   readonly name: pulumi.Input<string>;
   /** The data to restore from. */
-  readonly source: UnionInput<EtcdSnapshotSourceArgs | EtcdSurvivorSourceArgs>;
+  readonly source: UnionInput<EtcdSnapshotSourceArgs | EtcdSurvivorSourceArgs | EtcdBackupSourceArgs>;
   /** Confirms that the undeclared voters in the nodes' data are gone for good. Default: the restore is refused if they could keep a quorum of their own. */
   readonly otherCluster?: pulumi.Input<boolean>;
 }
@@ -1141,6 +1141,8 @@ export interface EtcdSnapshotSourceArgs {
   readonly sha256: pulumi.Input<string>;
   /** The snapshot's revision, as printed by `snapshot status`. */
   readonly revision: pulumi.Input<number>;
+  /** How the nodes' record of the restore names the source. Default: `file`. */
+  readonly description?: pulumi.Input<string>;
   /** The node to restore first. Default: the first member by name. */
   readonly node?: pulumi.Input<string>;
   /** Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none. */
@@ -1180,6 +1182,27 @@ export interface EtcdSurvivorSourceArgs {
   readonly kind: "survivor";
   /** The node whose data is restored. */
   readonly node: pulumi.Input<string>;
+}
+
+/** A backup in the control plane's store, or a time in its journal. */
+export interface EtcdBackupSourceArgs {
+  readonly kind: "backup";
+  /** The backup's ID. Set either this or `at`. */
+  readonly id?: pulumi.Input<string>;
+  /** A time that the journal reaches, such as 2026-03-01T14:02:00Z. Set either this or `id`. */
+  readonly at?: pulumi.Input<string>;
+  /** The age private key that opens a policy's backup. In a stack config file, set `quorate:backupKey` instead. Default: the key in the file that QUORATE_AGE_IDENTITY_FILE names. */
+  readonly privateKey?: pulumi.Input<string>;
+  /** The passphrase of a backup stack's backup. In a stack config file, set `quorate:backupKey` instead. */
+  readonly passphrase?: pulumi.Input<string>;
+  /** Which of the backup's certificates and settings to write, as with `--files`. Default: missing. */
+  readonly files?: pulumi.Input<"missing" | "replace" | "none">;
+  /** Restore with the declared manifests and files, although the backup has others. Default: refuse. */
+  readonly settings?: pulumi.Input<"declared">;
+  /** The node to restore first. Default: the first member by name. */
+  readonly node?: pulumi.Input<string>;
+  /** Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none. */
+  readonly replacesClusters?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
 
 /** The current state of a node. */

@@ -10,12 +10,14 @@ import type { StepOutcome, TransferOutcome } from "../core/step";
 import { isEtcdStep } from "../etcd/steps";
 import { databaseBytes } from "../etcd/world/disk-space";
 import { type NodeObservation, seen } from "../nodes/observation";
+import { nodeOf, withNode } from "../nodes/world/node-world";
 import { advance } from "./advance";
 import { checkSimulatedApi } from "./api-checks";
 import { withDiagnostics } from "./diagnostics";
 import { withPreflight } from "./diagnostics/preflight";
 import { observeNode } from "./observe/node";
 import { partialObservations } from "./partial-observations";
+import { unreachableReason } from "./power";
 import { findLock, type Operator, runStep, type Scripts } from "./script";
 import { collectFrom, deliverTo } from "./transfers";
 import type { World, WorldHolder } from "./world";
@@ -90,6 +92,15 @@ export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptio
     },
     // A world has one run at a time, so it stores only the locks of others: a fault, or a script that has lost its operator.
     lock: async (node) => findLock(holder.read(), node) ?? { kind: "held" },
+    recordRestore: async (node, restore) => {
+      if (isDead) throw new OperatorKilled();
+      return holder.change((world) => {
+        const away = unreachableReason(nodeOf(world, node));
+        const result =
+          away === undefined ? findLock(world, node) : ({ kind: "interrupted", message: away.message } as const);
+        return { world: result === undefined ? withNode(world, node, { restore }) : world, result };
+      });
+    },
     apply: run,
     collect: (step, into) => runTransfer(step, (files) => collectFrom(holder, step, into, files)),
     deliver: async (step, from) => {

@@ -1,5 +1,4 @@
-// The record of a stack's unfinished restore. It exists from the restore's first change until the state has the new cluster, or until `up`
-// has repaired the whole stack.
+// The local record of an unfinished restore, which releases up to 0.3.0 wrote. Such a restore can still be finished under its name.
 
 import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -13,6 +12,14 @@ export function pendingFileOf({ backend, project, name }: FoundStack): string {
 
 export function forgetPendingRestore(stack: FoundStack): void {
   rmSync(pendingFileOf(stack), { force: true });
+}
+
+/** Returns the restore's name if it has this subject: the control plane, the source and the cluster that the state recorded. */
+export function pendingRestoreName(stack: FoundStack, subject: string): string | undefined {
+  const file = pendingFileOf(stack);
+  const record = existsSync(file) ? parsedJson(readFileSync(file, "utf8")) : undefined;
+  const name = isJsonObject(record) && record.subject === subject ? textAt(record, "name") : undefined;
+  return /^[a-z0-9][a-z0-9-]{2,40}$/.test(name ?? "") ? name : undefined;
 }
 
 /** Returns lines for the operator if the stack has an unfinished restore, and otherwise an empty string. */

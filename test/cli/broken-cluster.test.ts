@@ -213,9 +213,12 @@ describe("a broken kubeadm cluster without a project", function () {
     expect(await messageOf(derived)).to.contain("etcd on cp-1, cp-2 is in neither");
   });
 
-  it("keeps its derived project only while a recent restore is pending [guard: reuse-old-derivation]", () => {
+  it("uses the project of an earlier release only while a recent restore is pending [guard: reuse-old-derivation]", () => {
     const env = { XDG_STATE_HOME: home };
-    const project = DerivedProject.create(env, nodesOf(3));
+    const { folder } = DerivedProject.create(env, nodesOf(3));
+    const released = folder.replace(/run-(?=[^/]*$)/, "");
+    fs.renameSync(folder, released);
+    const project = new DerivedProject(released);
     const pending = pendingFileOf(findStack({ cwd: project.folder, stack: "prod", env: project.environment }));
     expect(DerivedProject.findUnfinished(env, nodesOf(3))).to.equal(undefined);
     fs.mkdirSync(path.dirname(pending), { recursive: true });

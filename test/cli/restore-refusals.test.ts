@@ -5,13 +5,15 @@ import { Readable } from "node:stream";
 import { expect } from "chai";
 import { pack } from "tar-stream";
 import { putBackupFile, putRecord } from "../../src/backup/repository";
+import { sourceBackup } from "../../src/backup/restore/source-backup";
 import { directoryStore } from "../../src/backup/stores/directory";
 import type { RestoreOptions } from "../../src/cli/restore/options";
 import { restoreFrom } from "../../src/cli/restore/run";
+import { observeSkippingHashes } from "../../src/control-plane/converge/round";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
 import { sourceConsents } from "../../src/runs/backup/source";
 import type { RestoreSession } from "../../src/runs/restore/session";
-import { openSource, sourceBackup } from "../../src/runs/restore/source";
+import { openSource } from "../../src/runs/restore/source";
 import { advance, type Fault, injectFault, observeNode } from "../../src/simulator";
 import { BackupNodes } from "../backup/create/backup-nodes";
 import { recordAt, useDirectory } from "../backup/repository/stored-backups";
@@ -73,7 +75,9 @@ describe("a restore", () => {
     const backup = sourceBackup({ kind: "policy", id: record.id, store, record }, { identities: [] }, true);
     const snapshot = { file: join(directory(), "s.db"), sha256: "a".repeat(64), keys: keySpaceOf([], 900) };
     writeSnapshot(snapshot.file, snapshot.keys);
-    return restoreFrom(session, { kind: "snapshot", title: "a backup", key: "backup", ...snapshot, backup });
+    const source = { kind: "snapshot", title: "a backup", key: "backup", ...snapshot, backup };
+    const observations = await observeSkippingHashes(session.site.controlPlane, session.nodes);
+    return restoreFrom(session, { source, observations, named: { name: "night", isResumed: false } });
   }
 
   function openSnapshotAt(revision: number, members: readonly string[], more: Partial<RestoreOptions> = {}) {

@@ -35,7 +35,8 @@ const bosh = {
   resurrection: { enabled: false },
   acceptance: [{ name: "page", command: "true" }],
 };
-const secrets = { privateKey: "key", sudoPassword: "123456", etcdPassword: "true" };
+const secrets = { privateKey: "key", sudoPassword: "123456", etcdPassword: "true", backupKey: "words" };
+const restore = { name: "night", source: { kind: "backup", id: "20260301T130200Z" } };
 const check = { name: "first", command: "true" };
 
 const stacks: Readonly<Record<string, Stack>> = {
@@ -238,7 +239,11 @@ describe("the configuration of a stack", function () {
       for (const key of Object.keys(stack.schema.shape).filter((name) => name !== "topology")) {
         expect(stack.others, "another value to try").to.have.property(key);
         // These keys have an effect only together with another one.
-        const needed = { etcdPassword: { etcd }, secretFiles: { files: stack.others.files } }[key];
+        const needed = {
+          etcdPassword: { etcd },
+          backupKey: { etcd: { ...etcd, restore } },
+          secretFiles: { files: stack.others.files },
+        }[key];
         const base = needed === undefined ? stack.base : { ...stack.base, ...needed };
         const after = await declaredBy(topology, stack, { ...base, [key]: stack.others[key] });
         if (after === (base === stack.base ? before : await declaredBy(topology, stack, base))) dropped.push(key);

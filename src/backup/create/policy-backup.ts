@@ -21,7 +21,7 @@ import { collectNodeFiles } from "../plan/files";
 import { ownBackups } from "../plan/ownership";
 import { isComplete, type PolicyFile, type PolicyRecord, policyRecordVersion } from "../policy-record";
 import { backupKey, findStoredDamage, listPolicyBackups, putBackupFile, putRecord } from "../repository";
-import { pruneBackups } from "../repository/prune";
+import { type PruneResult, pruneBackups } from "../repository/prune";
 import { renderPolicyGuide } from "../text/policy-guide";
 import { type Captured, captureCluster, identify } from "./capture";
 import { findKeylessCas } from "./etcd-ca-keys";
@@ -131,6 +131,12 @@ export async function requireOwnStore(request: BackupRequest): Promise<void> {
   } finally {
     directory.remove();
   }
+}
+
+/** Makes room in a full store. No new backup replaces the expired ones yet, so the three newest stay. */
+export async function pruneFirst(request: BackupRequest): Promise<PruneResult> {
+  await requireOwnStore(request);
+  return pruneBackups(request.store, request.policy.keep ?? defaultRetention, request.clock.nowMs(), undefined, 3);
 }
 
 function admissionOf(

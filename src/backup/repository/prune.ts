@@ -49,12 +49,14 @@ async function journalBases(
 /**
  * Removes nothing unless the newest complete backup has just been read back from the store and is intact. Never removes a backup whose
  * record is unreadable, or one that the journal starts from. Considers only the backups of `cluster`, by default the newest backup's.
+ * The `newestKept` newest complete backups stay, even if they have expired.
  */
 export async function pruneBackups(
   store: ObjectStore,
   retention: Retention,
   nowMs: number,
   cluster?: Cluster,
+  newestKept = 1,
 ): Promise<PruneResult> {
   const backups = await listPolicyBackups(store);
   const { objects } = backups;
@@ -75,7 +77,8 @@ export async function pruneBackups(
     ...expiredBackups(records, newest, retention, nowMs).filter((record) => !intact.includes(record)),
   ];
   const bases = old.length === 0 ? [] : await journalBases(store, intact, nowMs - retention.hours * hourMs);
-  const expired = old.filter((record) => !bases.includes(record));
+  const spared = intact.filter(isComplete).slice(0, newestKept);
+  const expired = old.filter((record) => !bases.includes(record) && !spared.includes(record));
   const abandoned = abandonedIds(backups, Math.min(nowMs - unfinishedGraceMs, Date.parse(newest.takenAt)));
   if (expired.length + abandoned.length === 0) return { removed: [], locked: [] };
 

@@ -7,6 +7,7 @@ import type { Readable } from "node:stream";
 import { replaceFileFromStream } from "../../core/durable-file";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import type { ObjectStore, PutOptions, StoredObject } from "../object-store";
+import { fullStoreAdvice } from "./full";
 
 const unfinishedDirectory = ".unfinished";
 const bufferBytes = 1024 * 1024;
@@ -32,7 +33,7 @@ export function directoryStore(root: string): ObjectStore {
     if (["ENOSPC", "EDQUOT", "EFBIG"].includes(codeOf(cause) ?? ""))
       return inputError(`the backup store ${root} is full: ${(cause as Error).message}`, {
         cause,
-        hint: "free space on its filesystem, then run the command again; existing backups are unchanged",
+        hint: fullStoreAdvice,
       });
     return inputError(`could not ${verb} the backup store ${root}: ${(cause as Error).message}`, {
       cause,

@@ -232,8 +232,8 @@ async function checkDeployment(
 }
 
 /** `nodes` are the node options that `doctor` was given. */
-function restoreCommandOf({ action }: RestoreOffer, program: string, nodes: string): string {
-  return [program, ...commandWords(action).map(quoteWord), nodes].join(" ");
+function restoreCommandOf({ action, accept = [] }: RestoreOffer, program: string, nodes: string): string {
+  return [program, ...commandWords(action).map(quoteWord), ...accept.map((id) => `--accept ${id}`), nodes].join(" ");
 }
 
 function howToRestore(offers: readonly RestoreOffer[], program: string, nodes: string): readonly string[] {
@@ -241,6 +241,7 @@ function howToRestore(offers: readonly RestoreOffer[], program: string, nodes: s
   return [
     "To restore etcd without a project, run the first command that applies. It shows its plan and asks before it changes anything.",
     ...offers.flatMap((offer) => [`  ${offer.title}:`, `    ${restoreCommandOf(offer, program, nodes)}`]),
+    ...offers.flatMap(({ caution }) => (caution === undefined ? [] : `  Afterwards, ${caution}.`)),
     "",
   ];
 }

@@ -34,7 +34,7 @@ interface ConfigOptions extends LocationOptions {
   readonly json?: boolean;
 }
 
-const passwordKeys = ["quorate:sudoPassword", "quorate:etcdPassword"];
+const passwordKeys = ["quorate:sudoPassword", "quorate:etcdPassword", "quorate:backupKey"];
 
 /** A stand-in decrypter that masks every secret. */
 const blinded = { decrypt: () => "[secret]" };

@@ -14,8 +14,8 @@ import type { ProjectlessOptions, RestoreOptions } from "./options";
 
 const help = `
 Without a source, restores the newest state in the backup policy's store. Nothing is deleted:
-the old data is archived on each node. If a restore is interrupted, run the same command again,
-unless it has printed that etcd was restored; \`quorate up\` then does the rest.
+the old data is archived on each node. If a restore is interrupted, --finish and --go-back work
+from any machine.
 Exits with code 3 if the restore is refused, and with code 4 if a node is unreachable.
 With the node options of \`doctor\`, it needs no project: the declaration is derived from the nodes.
 
@@ -37,6 +37,8 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--survivor <node>", "restore from the data that this node still has")
     .option("--snapshot <file>", "restore this etcd snapshot, gzipped snapshot or copy of member/snap/db")
     .option("--data-dir <node:dir>", "restore an unused etcd data directory on a node, such as member.bak")
+    .option("--finish", "finish the interrupted restore that the nodes record")
+    .option("--go-back", "return to the data from before that restore")
     .addOption(acceptOption())
     .option("--roll-back", "replace the data on the nodes even if it is newer or etcd has a quorum")
     .option("--other-cluster", "accept missing members and a source from another cluster; prefer --accept")
@@ -99,10 +101,14 @@ function requireProject(context: CommandContext, options: RestoreOptions): void 
 }
 
 function checkCombination({ backup, at, survivor, ...options }: RestoreOptions): void {
-  const snapshot = options.snapshot ?? options.dataDir;
-  if ([backup, at, survivor, options.snapshot, options.dataDir].filter((source) => source !== undefined).length > 1)
+  const { dataDir, finish, goBack } = options;
+  const snapshot = options.snapshot ?? dataDir ?? finish ?? goBack;
+  if (
+    [backup, at, survivor, options.snapshot, dataDir, finish, goBack].filter((source) => source !== undefined).length >
+    1
+  )
     throw inputError("a restore has only one source", {
-      hint: "pass one of: a backup, --at, --survivor, --snapshot, --data-dir",
+      hint: "pass one of: a backup, --at, --survivor, --snapshot, --data-dir, --finish, --go-back",
     });
   if (
     options.filesOnly === true &&
@@ -111,6 +117,8 @@ function checkCombination({ backup, at, survivor, ...options }: RestoreOptions):
     throw inputError("--files-only cannot be combined with --survivor, --roll-back or --files", {
       hint: advice`--files-only writes only missing files; to replace a node's CAs, run ${quorate("restore-pki", "--replace-authorities", "-n", "NODE")}`,
     });
+  if (options.filesOnly === true && (finish ?? goBack) !== undefined)
+    throw inputError("--files-only cannot be combined with --finish or --go-back", { hint: "remove one of them" });
   if (survivor !== undefined && options.rollBack === true)
     throw inputError("--roll-back cannot be combined with --survivor", {
       hint: "remove --roll-back; if another member has newer data, the preview says how to discard it",

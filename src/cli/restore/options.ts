@@ -11,7 +11,6 @@ export type RestoreOptions = SiteOptions &
   ProbeTimeoutOptions & {
     /** The risks that were accepted before the plan. */
     readonly accepted?: readonly AcceptedRisk[];
-    readonly rollBack?: boolean;
     readonly settings?: "declared" | "backup";
     readonly previewOnly?: boolean;
     readonly yes?: boolean;

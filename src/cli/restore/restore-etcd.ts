@@ -10,9 +10,9 @@ import type { EtcdRestore } from "../../etcd/declaration";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import type { FileComparison } from "../../runs/restore/files";
-import type { NamedRestore } from "../../runs/restore/pending";
-import { addLastWrites, keepReplacedData, requireCopy } from "../../runs/restore/replaced-data";
+import { keepLastWrites, keepReplacedData, requireCopy } from "../../runs/restore/replaced-data";
 import { stackEngine } from "../../stack/choose-engine";
+import { forgetPendingRestore } from "../../stack/pending-restore";
 import { recordedControlPlane } from "../../stack/recorded-control-plane";
 import { commandName, confirm, listenForInterrupts, locate } from "../context";
 import { type DeployOptions, preview, runAndRecord } from "../engine/deploy";
@@ -22,22 +22,22 @@ import type { CommandSession, ObservedCommandSession } from "./session";
 export async function restoreEtcd(
   session: ObservedCommandSession,
   restore: EtcdRestore,
-  named: NamedRestore,
+  isResumed: boolean,
   currentFile: string | undefined,
 ): Promise<RunResult> {
   const { print } = session;
   return runPlan(session, { restore }, async (update, signal, shown) => {
     // A consent by ID may have come from the prompt, so only the preview shows that this is a rollback.
     if (restore.source.kind === "snapshot" && isRollBackById(shown)) requireCopy(session, currentFile);
-    const replacedData = keepReplacedData(session, restore, currentFile);
+    let replacedData = keepReplacedData(session, restore, currentFile);
     if (replacedData !== undefined) print(`The data from before the restore is saved in ${replacedData}`);
-    named.remember();
     const result = await update();
     const isRestored = await isRecorded(session, restore);
-    if (isRestored) named.forget();
-    if (isRestored && replacedData !== undefined && restore.source.kind === "snapshot") {
-      if (!signal.aborted) print("Copying the last writes from before the restore out of the nodes' archives");
-      if (signal.aborted || !(await addLastWrites(session, restore, replacedData)))
+    if (isRestored) forgetPendingRestore(session.stack);
+    if (isRestored && (replacedData !== undefined || isResumed) && restore.source.kind === "snapshot") {
+      const kept = signal.aborted ? undefined : await keepLastWrites(session, restore, replacedData);
+      replacedData = kept?.file ?? replacedData;
+      if (replacedData !== undefined && kept?.isComplete !== true)
         print(`warning: ${replacedData} may lack the last writes before the restore; they are in the nodes' archives`);
     }
     print(
@@ -55,6 +55,11 @@ export function restoreFiles(session: CommandSession, { declared }: FileComparis
   return runPlan(session, { files: declared }, (update) => update());
 }
 
+/** Starts the members that an unfinished restore has stopped. It is a plan of `up --repairs-only`. */
+export function restartOldCluster(session: CommandSession): Promise<RunResult> {
+  return runPlan(session, {}, (update) => update());
+}
+
 type Request = Omit<NonNullable<DeployOptions["restore"]>, "controlPlane">;
 
 /** Shows the plan, and calls `perform` once it is confirmed. */
@@ -64,6 +69,7 @@ async function runPlan(
   perform: (update: () => Promise<RunResult>, signal: AbortSignal, shown: RunResult) => Promise<RunResult>,
 ): Promise<RunResult> {
   const { context, options, site, print } = session;
+  const isRepair = (request.restore ?? request.files) === undefined && options.goBack === true;
   const deployOptions: DeployOptions = {
     ...options,
     parallel: 1,
@@ -76,7 +82,8 @@ async function runPlan(
       nodeOptions: options.derived?.nodeOptions,
       ...request,
     },
-    adjustPreview: (result) => asRestorePreview(session, withoutLostFileErrors(result)),
+    repairsOnly: isRepair,
+    adjustPreview: (result) => (isRepair ? result : asRestorePreview(session, withoutLostFileErrors(result))),
   };
   const { signal, stop } = listenForInterrupts(context);
   const engine = stackEngine(locate(context, options));
@@ -87,7 +94,7 @@ async function runPlan(
     print(...hints.map(nextStepLine));
     // Unlike `up`, do not repair anything else if the restore itself is refused.
     const restores = plan.some(
-      ({ kind }) => options.filesOnly === true || kind?.startsWith("etcd") || kind === "deliverPki",
+      ({ kind }) => options.filesOnly === true || isRepair || kind?.startsWith("etcd") || kind === "deliverPki",
     );
     if (blockers.length > 0 && !restores) {
       if (options.previewOnly !== true) print("The restore was refused; this run changed nothing.");
@@ -193,13 +200,15 @@ function closingLines(
   // Its own advice is to look first.
   if (blockers.some(({ reason }) => reason === "run-overtaken")) return [];
   if (!isRestored) return [isHealthy ? keptOwnData : nextStepLine(`fix the error above, then ${retry}`)];
-  const command = (words: string): string => options.derived?.command(words) ?? `${commandName()} ${words} ${target}`;
+  const command = (words: string): string => `${commandName(context.env)} ${words} ${target}`;
   const cwd = options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`;
   const target = options.derived?.nodeOptions ?? `--stack ${stack.name}${cwd}`;
   const undo =
     replacedData && `${commandName(context.env)} restore --roll-back --snapshot ${quoteWord(replacedData)} ${target}`;
   const lines = ["etcd was restored.", ...(undo ? [`to return to the data from before the restore: ${undo}`] : [])];
-  if (!isHealthy)
-    return [...lines, nextStepLine(`finish the repair with \`${command("up")}\`; another restore would start over`)];
+  if (!isHealthy) {
+    const rest = command(options.derived === undefined ? "up" : "restore --finish");
+    return [...lines, nextStepLine(`fix the error above, then finish the repair with \`${rest}\``)];
+  }
   return site.controlPlane.backupPolicy === undefined ? lines : [...lines, nextStepLine(command("backup create"))];
 }

@@ -8,6 +8,7 @@ import { withRetiredNodes } from "../../control-plane/change-members";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { hasRestoredData } from "../../control-plane/plan/restore/request";
+import { findOpenRecord } from "../../control-plane/plan/restore/unfinished";
 import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
 import { acceptedField } from "../../core/consent/ids";
 import { inputError, isRecoveryError } from "../../core/errors";
@@ -21,6 +22,8 @@ import type { EtcdRestore } from "../../etcd/declaration";
 import { revisionHeldBy } from "../../etcd/observation";
 import { heldClusters } from "../../etcd/plan/assess/cluster-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
+import { hasUsableData } from "../../etcd/plan/restore/held-data";
+import type { NodeObservation } from "../../nodes/observation";
 import { groupChanges } from "../../objects/diff-summary";
 import { renderRestoreCost } from "../../objects/text/diff-text";
 import { type RunResult, runResult } from "../../reports/run-result";
@@ -33,13 +36,14 @@ import {
   type RestoreCost,
   salvageAdvice,
 } from "../../runs/restore/cost";
-import { compareWithPeers } from "../../runs/restore/data-directory";
+import { archivedRevision, compareWithPeers } from "../../runs/restore/data-directory";
 import { requireSnapshotAccess, survivorAccessWarnings } from "../../runs/restore/etcd-users";
 import { type FileComparison, noFiles } from "../../runs/restore/files";
-import { nameRestore } from "../../runs/restore/pending";
+import { type NamedRestore, nameRestore } from "../../runs/restore/naming";
 import { blockerOf, refusal } from "../../runs/restore/refusal";
 import { requireCopy } from "../../runs/restore/replaced-data";
 import { openSource, type RestoreData, requestedPoint, retryAdvice } from "../../runs/restore/source";
+import { type FoundSource, sourceToFinish, sourceToGoBack } from "../../runs/restore/unfinished";
 import { stackEngine } from "../../stack/choose-engine";
 import { findSite } from "../backup/site";
 import { openWithConsent } from "../backup/source-consents";
@@ -50,7 +54,7 @@ import { resultOfError } from "../error-result";
 import { writeData } from "../screen";
 import { fileLines } from "./file-text";
 import type { RestoreOptions } from "./options";
-import { restoreEtcd, restoreFiles } from "./restore-etcd";
+import { restartOldCluster, restoreEtcd, restoreFiles } from "./restore-etcd";
 import type { CommandSession, ObservedCommandSession } from "./session";
 import { settleFiles } from "./settle-files";
 
@@ -100,14 +104,25 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
       print,
     };
     const asked = { ...options, accept: [...(site.controlPlane.accept ?? []), ...(options.accept ?? [])] };
-    const { opened, accept, accepted } = await openWithConsent(context, "restore", asked, (consents) => {
+    const { opened, accept, accepted } = await openWithConsent(context, "restore", asked, async (consents) => {
       // A refused attempt has left its copy of the source.
+      if (source?.kind === "snapshot") source.keys.close();
+      source = undefined;
       for (const name of readdirSync(directory.path)) rmSync(resolve(directory.path, name), { recursive: true });
-      return openSource({ ...session, options: { ...options, consents } }, point);
+      const observe = () => observeSkippingHashes(withRetiredNodes(site.controlPlane), nodes);
+      let found: FoundSource | undefined = {};
+      if (options.finish === true) found = await sourceToFinish(session, await observe());
+      if (options.goBack === true) found = await sourceToGoBack(session, await observe());
+      if (found === undefined) return undefined;
+      const own = { ...session, options: { ...options, ...found, consents } };
+      source = await openSource(own, point);
+      const observations = await observe();
+      return { found, source, observations, named: nameRestore(own, source, observations) };
     });
-    source = opened;
     const consented = { accept, ...acceptedField([...(options.accepted ?? []), ...accepted]) };
-    result = await restoreFrom({ ...session, options: { ...options, ...consented } }, source);
+    const agreed = { ...session, options: { ...options, ...opened?.found, ...consented } };
+    if (opened === undefined) print("Going back: enough members still have their data, so they are started again", "");
+    result = await (opened === undefined ? restartOldCluster(agreed) : restoreFrom(agreed, opened));
   } catch (error) {
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;
     const blocker = blockerOf(error, { location: typedLocation(context, options) });
@@ -125,10 +140,18 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
   return result.exitCode;
 }
 
+interface OpenedSource {
+  readonly source: RestoreData;
+  readonly observations: readonly NodeObservation[];
+  readonly named: NamedRestore;
+}
+
 /** @throws RecoveryError "blocked" if the restore is refused before anything is changed. */
-export async function restoreFrom(opened: CommandSession, source: RestoreData): Promise<RunResult> {
-  const { options, site, nodes, print } = opened;
-  const named = nameRestore(opened, source);
+export async function restoreFrom(
+  opened: CommandSession,
+  { source, observations, named }: OpenedSource,
+): Promise<RunResult> {
+  const { options, nodes, print } = opened;
   const action =
     options.filesOnly === true ? "Restoring files" : named.isResumed ? "Resuming the restore" : "Restoring";
   if (options.filesOnly === true && (source.kind !== "snapshot" || source.backup === undefined))
@@ -138,7 +161,7 @@ export async function restoreFrom(opened: CommandSession, source: RestoreData): 
   print(`${action} from ${source.title}`);
   const { warnings = [] } = source;
   print(...warnings.map((warning) => `warning: ${warning}`));
-  const observations = await observeSkippingHashes(withRetiredNodes(site.controlPlane), nodes);
+  if (named.alreadyDone !== undefined) print(`note: ${named.alreadyDone}`);
   const observed = { ...opened, views: observations.map(viewOf) };
   const restore = declare(observed, named.name, source);
   const isUnderWay = hasRestoredData({ ...observed.etcd, restore }, observed.views);
@@ -180,7 +203,9 @@ export async function restoreFrom(opened: CommandSession, source: RestoreData): 
     cautions.push(...(await compareWithPeers(session, options.dataDir, source.keys)));
   if (cautions.length > 0) print(...cautions, "");
 
-  const knownRevisions = [stored, cost.diff?.fromRevision].filter((revision) => revision !== undefined);
+  const isKnown = findOpenRecord(observations) ?? observedViews(session.views).find(({ etcd }) => hasUsableData(etcd));
+  const archived = isKnown === undefined && source.kind === "snapshot" ? await archivedRevision(session) : undefined;
+  const knownRevisions = [stored, archived, cost.diff?.fromRevision].filter((revision) => revision !== undefined);
   const declared = declare(session, named.name, source, knownRevisions, files);
   if (source.kind === "snapshot" && !isUnderWay) requireSnapshotAccess(session, source.file);
   // guard: roll-back-without-copy
@@ -196,7 +221,7 @@ export async function restoreFrom(opened: CommandSession, source: RestoreData): 
   };
   // The engine opens its own connections.
   await nodes.close();
-  const result = await restoreEtcd(session, declared, named, cost.currentFile);
+  const result = await restoreEtcd(session, declared, named.isResumed, cost.currentFile);
   const { formerNodes } = files;
   if (formerNodes.length > 0 && result.details?.isRestored === true)
     print(
@@ -223,6 +248,13 @@ function declare(
   const rollBack = session.options.rollBack === true && {
     replacesClusters: heldClusters(observedViews(session.views)).toSorted(),
   };
-  const snapshot = { kind: "snapshot", file, sha256, revision: keys.revision, aboveRevision } as const;
+  const snapshot = {
+    kind: "snapshot",
+    file,
+    sha256,
+    description: source.title,
+    revision: keys.revision,
+    aboveRevision,
+  } as const;
   return { ...named, source: { ...snapshot, authorities: [...authorities], ...rollBack, ...(files && { files }) } };
 }

@@ -11,6 +11,7 @@ import { createStack } from "../../engine/stack";
 import { resolveMembers } from "../../etcd/settings";
 import { exitCodes } from "../../reports/text/verdict";
 import { sourceConsents } from "../../runs/backup/source";
+import { beforePowerOn } from "../../runs/restore/dead-machines";
 import { type Derivation, deriveControlPlane } from "../../runs/restore/derive";
 import { DerivedProject, derivedStack } from "../../runs/restore/derived-project";
 import { openWithConsent } from "../backup/source-consents";
@@ -44,14 +45,15 @@ export async function restoreWithoutProject(
   const unfinished = DerivedProject.findUnfinished(context.env, nodes);
   unfinished?.resume(Date.now());
   if (unfinished !== undefined) print(`Using the declaration of the unfinished restore, in ${unfinished.folder}`, "");
-  const { opened: project, ...consented } = await openWithConsent(
-    context,
-    "restore",
-    options,
-    async (consents) => unfinished ?? writeDerived(context, { ...options, consents }, given, nodes, print),
+  const { opened, ...consented } = await openWithConsent(context, "restore", options, async (consents) =>
+    unfinished
+      ? { project: unfinished, dead: [] as readonly string[] }
+      : writeDerived(context, { ...options, consents }, given, nodes, print),
   );
+  const { project, dead } = opened;
   const quorate = commandName(context.env);
-  const command = (words: string): string => project.commandLine(`${quorate} ${words}`);
+  const living = given.node.filter((value) => !dead.includes(value.split("=")[0] ?? ""));
+  const nodeOptions = nodeArguments({ ...given, node: living }, nodes);
   const exitCode = await restore(
     { ...context, env: { ...context.env, ...project.environment } },
     {
@@ -59,31 +61,26 @@ export async function restoreWithoutProject(
       ...consented,
       projectDirectory: project.folder,
       stack: derivedStack,
-      derived: { command, nodeOptions: nodeArguments(given, nodes) },
+      derived: { nodeOptions },
     },
   );
   const progress = project.progress();
   const mayAsk = progress === "finished" && options.yes !== true && hasTerminal(context);
   const folder = kept ?? (mayAsk ? await askForDirectory(context, cwd) : undefined);
-  if (folder !== undefined && progress !== "unfinished") await keep(context, project, folder, print);
+  if (progress !== "unused" && dead.length > 0) print(nextStepLine(beforePowerOn(dead)));
+  if (folder !== undefined) await keep(context, project, folder, print);
   else if (progress === "finished")
-    print(
-      nextStepLine(`to monitor and back up this cluster, run \`${quorate} init DIR ${nodeArguments(given, nodes)}\``),
-    );
-  if (exitCode === exitCodes.asWanted && progress === "unused") project.remove();
-  if (exitCode !== exitCodes.asWanted)
-    print(
-      "If a step above needs a project, such as `up`, run it in the derived one, like this:",
-      `  ${command("preview")}`,
-      ...(exitCode === exitCodes.unreachable && progress === "unused"
-        ? ["If a machine is gone for good, leave its node out. The command then names the risk to accept."]
-        : []),
-    );
+    print(nextStepLine(`to monitor and back up this cluster, run \`${quorate} init DIR ${nodeOptions}\``));
+  if (progress === "unused") project.remove();
+  if (exitCode !== exitCodes.asWanted && folder === undefined)
+    print("If a step above needs a project, such as `up`, add --keep-project DIR to this command to get one.");
+  if (exitCode === exitCodes.unreachable && progress === "unused")
+    print("If a machine is gone for good, leave its node out.");
   return exitCode;
 }
 
-function requireSource({ backup, snapshot, survivor, dataDir, store }: RestoreOptions): void {
-  if ((backup ?? snapshot ?? survivor ?? dataDir ?? store) !== undefined) return;
+function requireSource({ backup, snapshot, survivor, dataDir, store, finish, goBack }: RestoreOptions): void {
+  if ((backup ?? snapshot ?? survivor ?? dataDir ?? store ?? finish ?? goBack) !== undefined) return;
   throw inputError("a restore without a project needs a source", {
     hint: "pass --snapshot FILE, --survivor NODE, --data-dir NODE:DIR, a backup's directory, or --store",
   });
@@ -95,7 +92,7 @@ async function writeDerived(
   given: ProjectlessOptions,
   nodes: ControlPlaneDeclaration,
   print: Print,
-): Promise<DerivedProject> {
+): Promise<{ readonly project: DerivedProject; readonly dead: readonly string[] }> {
   const derivation = await deriveControlPlane(context, options, overrideProbeTimeout(nodes, options.probeTimeout));
   const project = DerivedProject.create(context.env, nodes);
   try {
@@ -119,7 +116,7 @@ async function writeDerived(
       ...written.skipped.map((line) => `skipped: ${line}`),
       "",
     );
-    return project;
+    return { project, dead: derivation.dead ?? [] };
   } catch (error) {
     project.remove();
     throw error;

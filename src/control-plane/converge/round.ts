@@ -22,6 +22,7 @@ import { suspectLastChange } from "./last-change";
 import { skippingAbsentRetired } from "./observe-retired";
 import type { ConvergeOptions } from "./options";
 import { Pauses } from "./pauses";
+import { writeRestoreRecord } from "./restore-record";
 import { Run } from "./run";
 import { RunLocks } from "./run-locks";
 import { Settling } from "./settling";
@@ -130,8 +131,9 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
     run.phases.noteStep(from);
     obstacles.noteChange(step.node);
     diagnostics.forget(step.node);
+    const refusal = clearance.kind === "go" ? await writeRestoreRecord(from, nodes) : clearance.outcome;
     onEvent({ kind: "step-started", step });
-    const outcome = clearance.kind === "go" ? await applyStep(nodes, run.retries.allowTime(step)) : clearance.outcome;
+    const outcome = refusal ?? (await applyStep(nodes, run.retries.allowTime(step)));
     onEvent({ kind: "step-ended", step, outcome, observations: seen });
     run.record(step, outcome);
     freshness.noteStep(step);
@@ -182,6 +184,10 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
       if (locks.overtaken === undefined) await pauses.during(action, seen);
     },
   });
+  // A refusal may be about another operator's work, and its advice would then undo that.
+  if (plan.blockers.length > 0) await locks.renew(last);
+  const isRecordDue = run.applied.length > 0 || plan.steps.length === 0;
+  if (isRecordDue && locks.overtaken === undefined) await writeRestoreRecord(plan, nodes);
   const observations = withoutRetired(controlPlane, last);
   const hasGivenUp = run.failures.length > 0 && !run.isCancelled();
   let ended = hasGivenUp ? withGiveUpRefusal(plan, controlPlane, { applied: run.applied, lastOfEtcd }) : plan;

@@ -27,6 +27,15 @@ export function withBackupFiles(node: ObservedNode, files: NodeFiles, manifestDi
   return unit === undefined ? filled : { ...filled, etcdInstallation: seen(unit) };
 }
 
+/** Adds the manifests of another observation of the node, where it has none with that name. */
+export function withManifestsOf(node: ObservedNode, other: ObservedNode | undefined): ObservedNode {
+  const own = valueIn(node.manifests);
+  const added = (valueIn(other?.manifests) ?? []).filter(
+    ({ fileName, content }) => content.kind === "pod" && !own?.some((file) => file.fileName === fileName),
+  );
+  return own === undefined ? node : { ...node, manifests: seen([...own, ...added]) };
+}
+
 /** A unit that has lost its environment file has no name and no URLs. */
 function isSetUp(settings: EffectiveSettings | undefined): boolean {
   return settings?.name !== undefined && settings.peerUrls.length > 0 && hasOwnUrls(settings);

@@ -25,7 +25,7 @@ import {
   fallbackUrls,
   findMembers,
   isAbsent,
-  type KnownMember,
+  type KnownCluster,
   memberOf,
   servingNodes,
   type Unclear,
@@ -37,11 +37,6 @@ export type DiscoveredEtcd =
   | { readonly kind: "none" }
   | Unclear
   | { readonly kind: "seen"; readonly etcd: EtcdDeclarationInput };
-
-/** What the data to restore says about a cluster whose nodes cannot tell. */
-export interface KnownCluster {
-  readonly members: readonly KnownMember[];
-}
 
 /** Derives the etcd declaration from the flags of its static pods. Returns undefined if any node lacks those flags. */
 export function etcdOfPods(
@@ -82,7 +77,7 @@ export function discoverEtcd(
   const found = findInstallations(observations, controlPlane.etcd?.runner);
   const unread = unreadSettings(asked, observations, views);
   if (unread !== undefined) return unread;
-  const isFromBackup = known !== undefined && found.installed.length > 0;
+  const isFromBackup = known?.members !== undefined && found.installed.length > 0;
   if (!isFromBackup && views.every(({ etcd }) => isAbsent(etcd))) return unreadMember(observations) ?? { kind: "none" };
   const torn = found.installed.find(({ rivals }) => rivals !== undefined);
   // guard: discover-one-of-several-units
@@ -100,7 +95,7 @@ export function discoverEtcd(
     const reason = `etcd on ${selfSigned.node} serves clients with --auto-tls, so no CA can verify its certificate`;
     return { kind: "unclear", reason, nextStep: "give etcd a certificate from a CA, with --cert-file and --key-file" };
   }
-  const seen = findMembers({ ...controlPlane, etcd: asked }, observations, found.installed, known?.members);
+  const seen = findMembers({ ...controlPlane, etcd: asked }, observations, found.installed, known);
   if (seen.kind === "unclear") return seen;
   const { members, ...shared } = declareLayout(found, seen.members, { clientIndex, serving: servingNodes(views) });
   const ofMembers = views.filter(({ node }) => node in members);

@@ -6,6 +6,7 @@ import { viewOf } from "../../etcd/plan/assess/views";
 import { isListedAt } from "../../etcd/settings";
 import type { NodeObservation } from "../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { findInstallations } from "./installations";
 
 /** Returns the peer URLs of those members. Without a quorum, they are read from the newest write-ahead log. */
 export function findLeftOutMembers(
@@ -20,4 +21,15 @@ export function findLeftOutMembers(
     ({ peerUrls, isLearner }) => isLearner !== true && !declared.some((member) => isListedAt(peerUrls, member)),
   );
   return [...new Map(others.map(({ peerUrls }) => [peerUrls.join(), peerUrls])).values()];
+}
+
+/** Returns the nodes that have etcd's manifest or unit, but no member in the declaration. */
+export function unlistedNodes(seen: {
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly observations: readonly NodeObservation[];
+}): readonly string[] {
+  const { etcd } = seen.controlPlane;
+  if (etcd === undefined) return [];
+  const { installed } = findInstallations(seen.observations, etcd.runner);
+  return installed.map(({ node }) => node).filter((node) => !(node in etcd.members));
 }

@@ -17,7 +17,7 @@ import { type Installed, mostCommon } from "./installations";
 type MemberInput = EtcdDeclarationInput["members"][string];
 type Hosts = Readonly<Record<string, readonly string[]>>;
 
-export type KnownMember = Pick<EtcdMember, "id" | "name"> & { readonly peerUrls: readonly string[] };
+type KnownMember = Pick<EtcdMember, "id" | "name"> & { readonly peerUrls: readonly string[] };
 
 export interface View {
   readonly node: string;
@@ -39,6 +39,15 @@ interface Site {
   readonly hosts: Hosts;
   readonly views: readonly View[];
   readonly installed: readonly Installed[];
+  readonly mayLeaveOut: boolean;
+}
+
+/** What a restore knows about a cluster whose nodes cannot tell. */
+export interface KnownCluster {
+  /** From the data to restore, or from the record of an unfinished restore. */
+  readonly members?: readonly KnownMember[];
+  /** True if the caller checks for members that are on none of the nodes. */
+  readonly mayLeaveOut?: boolean;
 }
 
 /** Where a member is asked if its settings could not be read. kubeadm, kubespray and PKS all listen there. */
@@ -57,10 +66,10 @@ export function findMembers(
   controlPlane: ControlPlaneDeclaration & { readonly etcd: EtcdDeclaration },
   observations: readonly NodeObservation[],
   installed: readonly Installed[],
-  known: readonly KnownMember[] = [],
+  { members: known = [], mayLeaveOut = false }: KnownCluster = {},
 ): SeenMembers {
   const views = viewsOf(controlPlane.etcd, observations);
-  const site = { hosts: hostsOf(controlPlane, observations), views, installed };
+  const site = { hosts: hostsOf(controlPlane, observations), views, installed, mayLeaveOut };
   const list = commonList(views);
   const seen = list === undefined ? withoutList(site, controlPlane.etcd, known) : byList(site, list);
   if (seen.kind !== "members") return seen;
@@ -143,7 +152,7 @@ function hostsOf({ nodes }: ControlPlaneDeclaration, observations: readonly Node
 }
 
 /** Matches members to nodes by the member ID that each node reports, then by name, then by address, and finally by elimination. */
-function byList({ hosts, views, installed }: Site, list: readonly EtcdMember[]): SeenMembers {
+function byList({ hosts, views, installed, mayLeaveOut }: Site, list: readonly EtcdMember[]): SeenMembers {
   const members = new Map<string, EtcdMember>();
   const ownOf = (node: string) => installed.find((own) => own.node === node);
   const left = () => list.filter((entry) => ![...members.values()].includes(entry));
@@ -169,7 +178,7 @@ function byList({ hosts, views, installed }: Site, list: readonly EtcdMember[]):
   );
   if (without.length === 1 && left().length === 1) claim(without[0] ?? "", () => true);
   const [unmatched] = left().filter(({ name }) => name !== "");
-  if (unmatched !== undefined) {
+  if (unmatched !== undefined && !mayLeaveOut) {
     const where = unmatched.peerUrls.join(", ");
     const reason = `member ${unmatched.name} at ${where} is not on any of the specified nodes`;
     return { kind: "unclear", reason, nextStep: "add that member's node with --node" };

@@ -5,6 +5,7 @@ import { type Advice, advice, quorate } from "../../core/advice";
 import { type Finding, fault, note, shellDeniedCode } from "../../core/finding";
 import { isInconclusiveCode } from "../../core/inconclusive-codes";
 import type { JsonObject } from "../../core/json";
+import { unfinishedRestoreCode } from "../../core/next-step";
 import { quoteWord } from "../../core/quote";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
@@ -43,7 +44,7 @@ export function findFaults(
     .filter(({ kind, nextStep }) => nextStep !== undefined && kind !== forcesNewClusterKind)
     // Without a stack, there is no revision to record.
     .filter(({ kind }) => history !== undefined || kind !== unrecordedRevisionKind)
-    .map((finding) => ({ ...finding, about: "host" }));
+    .map((finding) => (finding.kind === unfinishedRestoreCode ? finding : { ...finding, about: "host" }));
   const loadBalancers = observed.flatMap((node) => diffLoadBalancers(node, controlPlane.containerStartTimeoutSeconds));
   const findings = [
     ...plan.blockers.map(blockerFinding),

@@ -27,6 +27,7 @@ import { withNextActions } from "./report/next-actions";
 import { reconcileRemedies } from "./report/remedies";
 import { reportUnobserved } from "./report/unobserved";
 import { withRestoredKeys } from "./restore/keys";
+import { withRestoreRecord } from "./restore/record";
 import type { RestoreInput } from "./restore/request";
 import { RestoreStage } from "./restore/stage";
 import { AgreedPlan, type Agreement } from "./scope/agreed-plan";
@@ -64,6 +65,8 @@ export interface PlannerOptions
   readonly agreement?: Agreement | undefined;
   /** Receives the steps that the preview did not show. */
   readonly onUnshownSteps?: (steps: readonly string[]) => void;
+  /** The user and the machine that run the plan. */
+  readonly operator?: string;
   readonly parts?: PlannerParts;
   /** May return a cached result of `make` if the simulated nodes and the recorded state have not changed. */
   readonly cache?:
@@ -129,6 +132,7 @@ export class Planner {
         withWaitsInScope,
         reportIgnored,
         reportSetAside,
+        (plan, given) => withRestoreRecord(plan, given, this.options.operator),
         withNextActions,
         reconcileRemedies,
         this.wordAdvice,

@@ -34,7 +34,7 @@ import { diagnosticParsers } from "../../nodes/probe/diagnostics";
 import { parseCertificates } from "../../nodes/probe/diagnostics/certificates";
 import { parseFiles } from "../../nodes/probe/files";
 import { parseHost } from "../../nodes/probe/host";
-import { parseNodeLeftovers } from "../../nodes/probe/leftovers";
+import { parseNodeLeftovers, parseRecordedRestore } from "../../nodes/probe/leftovers";
 import { parseInstalledSoftware, parseRegistration } from "../../nodes/probe/machine";
 import { parseManifests } from "../../nodes/probe/manifests";
 import { parseServices } from "../../nodes/probe/services";
@@ -89,6 +89,9 @@ export function parseSections(
   const host = section("host", shape.host, parseHost);
   const etcdData = section(etcdSectionName("data"), shape.etcdData, parseEtcdData);
   const residue = section("residue", shape.residue, (stdout) => parseNodeLeftovers(stdout, JSON.stringify(pods)));
+  const leftovers = successfulSection(sections, "residue");
+  const restore =
+    leftovers.kind === "lost" || residue.kind !== "seen" ? undefined : parseRecordedRestore(leftovers.stdout);
   const certificates =
     withFileSearch || observesCertificates(controlPlane, node)
       ? section(diagnosticSectionName("certificates"), shape.certificates, (stdout) =>
@@ -111,7 +114,7 @@ export function parseSections(
         ? containers
         : withStaleMounts({ containers, manifests }, printedContainers.stdout),
     services: section("services", shape.services, (stdout) => parseServices(stdout, declared?.services ?? {})),
-    ...knownFields({ etcdData, certificates, files: nodeFiles }),
+    ...knownFields({ etcdData, certificates, files: nodeFiles, restore }),
     ...(canBeSetUp(controlPlane, node) &&
       knownFields({
         equipment: section("equipment", shape.equipment, parseInstalledSoftware),

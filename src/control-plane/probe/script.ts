@@ -19,6 +19,7 @@ import { undeclaredInputs } from "../../nodes/files/inputs";
 import { containersIn, podIdentity } from "../../nodes/pod";
 import { apiReferences } from "../../nodes/pod-references";
 import { serviceQueries } from "../../nodes/probe/services";
+import { restoreRecordFile } from "../../nodes/restore-record";
 import { type ControlPlaneDeclaration, canBeSetUp, observesCertificates, probeTimeoutOf } from "../declaration";
 import { checkedMove } from "../plan/machines/moved-machine";
 import type { ExtraSections } from "../sections";
@@ -68,6 +69,7 @@ export function probeSections(
     manifestDirectory: controlPlane.manifestDirectory,
     archiveDirectory: controlPlane.archiveDirectory,
     stagedFilePrefix,
+    restoreRecordFile,
     manifestBytesMax,
     smallDatabaseBytes,
     patienceSeconds: scaleLimit(patienceSeconds, timeoutSeconds),

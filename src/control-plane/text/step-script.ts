@@ -6,6 +6,7 @@ import { oneLine } from "../../core/printable";
 import { renderTemplate, shellText } from "../../core/template";
 import type { EtcdSaveSnapshotStep } from "../../etcd/steps/save-snapshot";
 import { renderEtcdStep } from "../../etcd/text/step-command";
+import { type RestoreRecord, restoreRecordFile } from "../../nodes/restore-record";
 import { collectArchivedManifest } from "../../nodes/steps/collect-archived-manifest";
 import { type AppliedStep, type CollectStep, type DeliverStep, subjectOf } from "../step";
 import { renderStep } from "./step-command";
@@ -24,6 +25,22 @@ export function renderStepScript(step: AppliedStep, operator: Operator, boundary
     step: shellText(renderStep(step)),
     hasInput: false,
     isBackup: step.kind === "etcdSaveSnapshot",
+  });
+}
+
+/** Renders the script that writes the record of a restore, or removes it. */
+export function renderRecordScript(
+  directory: string,
+  record: RestoreRecord | undefined,
+  operator: Operator,
+  boundary: string,
+): string {
+  const variables = { directory, file: restoreRecordFile, json: record === undefined ? "" : JSON.stringify(record) };
+  return renderTemplate("core/parts/script", {
+    ...lockVariables("recording a restore", operator, boundary),
+    step: shellText(renderTemplate("nodes/record-restore", variables)),
+    hasInput: false,
+    isBackup: false,
   });
 }
 

@@ -115,7 +115,7 @@ function locationOptions(words: readonly string[], { stack, cwd }: Audience["loc
   );
 }
 
-const restoreSources = ["--store", "--snapshot", "--survivor", "--data-dir"];
+const restoreSources = ["--store", "--snapshot", "--survivor", "--data-dir", "--finish", "--go-back"];
 
 /** Returns what a command needs in a run without a project. A command that is not listed needs a project. */
 function needOf(words: readonly string[]): "nothing" | "nodes" | "project" {

@@ -11,6 +11,7 @@ export interface RestoreRiskFacts {
     /** True if the restore was declared for an earlier outage. */
     readonly isLeftOver: boolean;
   };
+  "repeat-restore": { readonly name: string };
   "member-gone": { readonly peerUrl: string; readonly recordedCluster: string | undefined };
   "other-members": { readonly source: string; readonly declared: readonly string[] };
   "foreign-source": { readonly source: string; readonly recorded: string };

@@ -53,6 +53,11 @@ export const restoreRows: Rows = {
       },
     ],
   },
+  "repeat-restore": {
+    meaning: "A rollback repeats the restore that the serving cluster comes from, and discards every write since then.",
+    facts: "the earlier restore",
+    aliases: [],
+  },
   "member-gone": {
     meaning: "A restore leaves out a member that is on no declared node. If it still runs, there will be two clusters.",
     facts: "the member's peer URL, and the recorded cluster ID",

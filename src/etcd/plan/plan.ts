@@ -2,6 +2,7 @@
 // again and the plan is rebuilt.
 
 import type { EtcdRestore } from "../declaration";
+import { openedRestore } from "../declaration";
 import type { EtcdBlocker, EtcdPlan } from "../etcd-plan";
 import { mayRun } from "../observation";
 import { type EtcdPlanInput, etcdOf, type Planning, planningOf, settingsOf } from "../planning";
@@ -47,13 +48,13 @@ export function planRestores(given: EtcdPlanInput, restores: readonly EtcdRestor
 
 /** Returns the blockers of the declared restore. */
 export function checkRestore(given: EtcdPlanInput): readonly EtcdBlocker[] {
-  const { restore } = given.etcd;
+  const restore = openedRestore(given.etcd);
   return restore === undefined ? [] : planRestores(given, [restore]).flatMap(({ blockers }) => blockers);
 }
 
 /** Returns the steps that the declared restore would have without its blockers. They are only shown. */
 export function forecastRestore(given: EtcdPlanInput): readonly EtcdStep[] {
-  const { restore } = given.etcd;
+  const restore = openedRestore(given.etcd);
   if (restore === undefined) return [];
   const planning = assess(given);
   return restoreSteps(planning, restoreGoal(planning, restore)).map((step) => ({ ...step, isForecast: true }));

@@ -4,6 +4,7 @@ import { basename } from "node:path";
 import { majorityOf } from "../../core/majority";
 import { type EtcdQuorum, observedViews } from "../assessment";
 import { restoreFileName } from "../cluster-id";
+import { openedRestore } from "../declaration";
 import { isSameId } from "../member-id";
 import { answered, type EtcdSnapshot } from "../observation";
 import { healthyVoters, type QuorumPlanning } from "../planning";
@@ -84,7 +85,7 @@ function hasFreshSnapshot(
 
 /** Checks whether the declared restore created this cluster from the snapshot at `path`. */
 function isOrigin(planning: QuorumPlanning, path: string): boolean {
-  const { restore } = planning.input.etcd;
+  const restore = openedRestore(planning.input.etcd);
   if (restore === undefined || basename(path) !== restoreFileName(restore)) return false;
   return isSameId(restoreGoal(planning, restore).clusterId, planning.quorum.clusterId);
 }

@@ -2,6 +2,7 @@
 
 import type { AssessedMember, EtcdClusterState } from "../assessment";
 import type { EtcdRestore } from "../declaration";
+import { openedRestore } from "../declaration";
 import { type EtcdBlocker, type EtcdPlan, isAboutIdentity } from "../etcd-plan";
 import { declaredCluster } from "../membership";
 import { isStartable } from "../observation";
@@ -40,7 +41,7 @@ export interface MembersPlan extends PlanPart {
 /** Plans the recovery of a cluster without a quorum. */
 export function planWithoutQuorum(planning: Planning): MembersPlan {
   const { clusterState } = planning.assessment;
-  const { restore } = planning.input.etcd;
+  const restore = openedRestore(planning.input.etcd);
   const mayReturn = restore === undefined || isRestoreLeftOver(planning.input.etcd, planning.input.history);
   const wayBack = mayReturn ? returnToDeclaredData(planning) : [];
   if (wayBack.length > 0) return { steps: wayBack, blockers: [], isRestoring: true };
@@ -73,9 +74,10 @@ export function refuseForeign(planning: Planning, blockers: readonly EtcdBlocker
   if (foreign === undefined) return undefined;
   const reported = blockers.find(isAboutIdentity);
   if (reported !== undefined) return { ...foreign, refusal: reported };
-  if (etcd.restore !== undefined && !isRestoreLeftOver(etcd, history)) {
+  const restore = openedRestore(etcd);
+  if (restore !== undefined && !isRestoreLeftOver(etcd, history)) {
     // A restore whose source is accepted may still need certificates, files or a container runtime first.
-    const refusal = restoreQuorum(planning, etcd.restore).blockers.find(isAboutIdentity);
+    const refusal = restoreQuorum(planning, restore).blockers.find(isAboutIdentity);
     return refusal && { ...foreign, refusal };
   }
   const own = foreignDiskBlocker(planning, foreign);
@@ -102,7 +104,7 @@ function planRestoreOverServing(planning: Planning, restore: EtcdRestore | undef
 }
 
 function planLost(planning: Planning, state: LostQuorum): MembersPlan {
-  const { restore } = planning.input.etcd;
+  const restore = openedRestore(planning.input.etcd);
   const { canBeStarted, wholeNodes = [], votesNeeded = 0 } = state;
   if (canBeStarted) {
     if (restore === undefined || mustStartFirst(planning, state, restore))

@@ -109,6 +109,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       isLogPurged: valuesOf(records, "wal-purged").length > 0 || undefined,
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
       others: parseOtherData(records, identity),
+      archives: parseArchives(records, textsAt("quarantined")),
       emptyPaths: textsAt("no-data").length === 0 ? undefined : [...textsAt("no-data")],
       unmountedPaths: textsAt("unmounted-data").length === 0 ? undefined : [...textsAt("unmounted-data")],
       identity,
@@ -184,4 +185,16 @@ function parseOtherData(records: readonly ProbeRecord[], own: EtcdData["identity
     ];
   });
   return others.length === 0 ? undefined : [...new Map(others.map((other) => [other.path, other])).values()];
+}
+
+function parseArchives(records: readonly ProbeRecord[], quarantined: readonly string[]): EtcdData["archives"] {
+  const archives = valuesOf(records, "archived-data").flatMap((values) => {
+    const [path = "", time, head = ""] = values.map((value) => decodeText(value));
+    const writtenAtSeconds = positive(time);
+    const { clusterId, memberId } = parseWalHead(head) ?? {};
+    const isBad = quarantined.some((id) => isSameId(parseHexId(id), memberId));
+    if (writtenAtSeconds === undefined || clusterId === undefined || isBad || /[`\p{C}]/u.test(path)) return [];
+    return [{ path, writtenAtSeconds, clusterId }];
+  });
+  return archives.length === 0 ? undefined : archives.sort((a, b) => b.writtenAtSeconds - a.writtenAtSeconds);
 }

@@ -1,8 +1,9 @@
 // Parses the leftovers that the probe script found on a node. These are empty directories that a DirectoryOrCreate hostPath created,
 // staged (temporary) files from an interrupted step, and the declaration's references to files that are gone.
 
-import { decodeText, recordsOf } from "../../core/probe-output";
-import type { NodeLeftover } from "../observation";
+import { decodeText, recordsOf, valuesOf } from "../../core/probe-output";
+import { type NodeLeftover, type ObservedNode, seen, unknown } from "../observation";
+import { parseRestoreRecord } from "../restore-record";
 
 /**
  * Parses the leftovers, sorted by path. `declaredText` is the node's entire declaration as text. A directory that the declaration
@@ -18,4 +19,13 @@ export function parseNodeLeftovers(stdout: string, declaredText: string): NodeLe
       return kind === "empty-directory" && declaredText.includes(path) ? [] : [{ kind, path }];
     })
     .sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** Parses the record of a restore from the same output. */
+export function parseRecordedRestore(stdout: string): ObservedNode["restore"] {
+  const [[path, json = ""] = []] = valuesOf(recordsOf(stdout), "restore");
+  if (path === undefined) return undefined;
+  const record = parseRestoreRecord(decodeText(json));
+  const problem = `${decodeText(path)}, the record of a restore, is damaged or from a newer release, and is ignored`;
+  return record === undefined ? unknown(problem) : seen(record);
 }

@@ -10,12 +10,7 @@ import { diagnoseFailure, diagnosePlan, observeCauses } from "../../control-plan
 import { converge, observeAll, observeSkippingHashes } from "../../control-plane/converge/round";
 import { withEachWaitOnce } from "../../control-plane/converge/wait-events";
 import { checkWorkers } from "../../control-plane/converge/workers";
-import {
-  type ControlPlaneDeclaration,
-  controlPlaneSchema,
-  overrideProbeTimeout,
-} from "../../control-plane/declaration";
-import { declaredOnly } from "../../control-plane/inputs/declared-inputs";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { liveEtcd } from "../../control-plane/inputs/live-etcd";
 import { type DeclaredPodNames, liveInputs } from "../../control-plane/inputs/live-inputs";
 import { liveCertificates } from "../../control-plane/plan/certificates";
@@ -24,17 +19,13 @@ import type { RecordedState } from "../../control-plane/plan/history";
 import type { PlannerInput } from "../../control-plane/plan/planner";
 import { withoutRetired } from "../../control-plane/plan/propose/retirement";
 import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
-import { withRestore } from "../../control-plane/plan/restore/request";
 import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
 import { withSetAsideNodes } from "../../control-plane/plan/scope/set-aside";
 import { findingsOf } from "../../control-plane/text/findings";
 import { allWorded } from "../../core/advice";
-
-import { withAcceptedIds } from "../../core/consent/ids";
-
 import type { Finding } from "../../core/finding";
 import { findingSentence, renderBlocker } from "../../core/finding-text";
-import { isJsonObject, type JsonObject, stringsAt } from "../../core/json";
+import { isJsonObject, type JsonObject } from "../../core/json";
 import { isEtcdStep } from "../../etcd/steps";
 import { renderEndpoints } from "../../etcd/text/etcd-text";
 import { manifestFileName } from "../../nodes/declaration";
@@ -56,7 +47,8 @@ import {
 import { retireSnapshotsAfterRestore } from "../../runs/state/etcd-history";
 import { startObservingBackups } from "../../runs/state/newest-backup";
 import { ConsentLog } from "../consent-log";
-import { isNew, type ResourceContext, type ResourceKind, type ResourceType, resourceType } from "../resource";
+import { isNew, type ResourceKind, type ResourceType, resourceType } from "../resource";
+import { declarationOf } from "./declaration";
 import { withFileDrift } from "./file-drift";
 import { noteUndeclaredFiles } from "./files-note";
 import { keptPodNames, noteLostPods } from "./ignored-pods";
@@ -93,17 +85,6 @@ interface Observed {
 
 export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
   const isWhole = part.declares === undefined;
-  const declarationOf = (inputs: JsonObject, context: ResourceContext) => {
-    const { accept, restore, probeTimeoutSeconds, repairsOnly, ignoreChanges = [] } = context;
-    const paths = [...new Set([...(stringsAt(inputs, "ignoreChanges") ?? []), ...ignoreChanges])];
-    const controlPlane = part.toControlPlane(paths.length === 0 ? inputs : { ...inputs, ignoreChanges: paths });
-    const declared = new IgnoredParts(controlPlaneSchema.parse(declaredOnly(controlPlane))).withoutFileAttributes();
-    const requested = withRestore(
-      withAcceptedIds({ ...declared, ...(repairsOnly && { repairsOnly }) }, accept),
-      restore,
-    );
-    return overrideProbeTimeout(requested, probeTimeoutSeconds);
-  };
   const loggedNotes = new LoggedNotes();
   const cache = new ObservationCache();
   return resourceType<Observed>({
@@ -112,7 +93,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     hasLongInputs: true,
 
     async observe(inputs, context, isToBeShown) {
-      const controlPlane = declarationOf(inputs, context);
+      const controlPlane = await declarationOf(part, inputs, context);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
         // Read every section. Passing `sections` lets the diagnosis and the repair reuse the ones that have not changed by then.
@@ -227,7 +208,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
 
     async converge(inputs, context) {
       cache.clear();
-      const controlPlane = declarationOf(inputs, context);
+      const controlPlane = await declarationOf(part, inputs, context);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
         const secrets = planSecrets(part.podPath, context.isSecret);

@@ -6,6 +6,7 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import type { History, RecordedState } from "../../control-plane/plan/history";
 import { hasRestoredData } from "../../control-plane/plan/restore/request";
 import { observedViews } from "../../etcd/assessment";
+import { openedRestore } from "../../etcd/declaration";
 import { isRestoreLeftOver } from "../../etcd/plan/assess/cluster-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { withRetiredMembers } from "../../etcd/retired";
@@ -23,7 +24,12 @@ export class RestoreDataComparison {
   async update(observations: readonly NodeObservation[], nodes: NodeAccess): Promise<void> {
     const { etcd, nodes: declared } = this.controlPlane;
     this.found = {};
-    if (etcd?.restore === undefined || Object.values(declared).some(({ access }) => access.kind === "simulated"))
+    const restore = etcd && openedRestore(etcd);
+    if (
+      etcd === undefined ||
+      restore === undefined ||
+      Object.values(declared).some(({ access }) => access.kind === "simulated")
+    )
       return;
     const views = observedViews(observations.map(viewOf));
     const isServing = views.some((view) => view.etcd.read.kind === "seen");
@@ -31,7 +37,7 @@ export class RestoreDataComparison {
       return;
     // Loaded lazily: most runs restore nothing.
     const loaded = require("../../backup/restore/compare-data") as typeof import("../../backup/restore/compare-data");
-    this.comparison ??= new loaded.DataComparison(withRetiredMembers(etcd), etcd.restore.source);
+    this.comparison ??= new loaded.DataComparison(withRetiredMembers(etcd), restore.source);
     this.found = { sourceComparison: await this.comparison.compare(views, nodes) };
   }
 }

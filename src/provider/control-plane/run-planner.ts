@@ -1,8 +1,10 @@
 // Creates the planner of a preview or an update, with its inputs from the operator's machine: stored snapshots and backups.
 
+import { hostname } from "node:os";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { Planner, type PlannerOptions } from "../../control-plane/plan/planner";
+import { userName } from "../../core/account";
 import type { NodeObservation } from "../../nodes/observation";
 import { BackupKeySearch } from "../../runs/open/backup-keys";
 import { recordedState, storedSnapshotsOf } from "../../runs/state/etcd-history";
@@ -29,6 +31,7 @@ export function plannerFor(
       ...data.found,
     }),
     audience: context.audience,
+    operator: `${userName()}@${hostname()}`,
     request: context.restoreFiles === undefined ? context.restore && "data" : "files",
     ...more,
   });

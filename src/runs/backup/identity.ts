@@ -27,12 +27,15 @@ export function readIdentities(
   if (given === undefined || given === "") return [];
   refusePrivateKey(given);
   const path = resolve(context.cwd, options.cwd ?? ".", given);
-  const lines = readUserText(path)
-    .split("\n")
-    .map((line) => line.trim());
+  return privateKeysIn(readUserText(path), path);
+}
+
+/** `origin` names the text in an error. */
+export function privateKeysIn(text: string, origin: string): readonly string[] {
+  const lines = text.split("\n").map((line) => line.trim());
   const identities = lines.filter((line) => /^AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]{58}$/.test(line));
   if (identities.length > 0) return identities;
-  throw inputError(`${path} contains no age private key`, { hint: hintFor(lines) });
+  throw inputError(`${origin} contains no age private key`, { hint: hintFor(lines) });
 }
 
 function hintFor(lines: readonly string[]): string {

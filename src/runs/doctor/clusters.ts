@@ -4,6 +4,7 @@
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { DiscoveredEtcd } from "../../control-plane/discover/etcd";
 import { eventsUnit, reportEventsCluster } from "../../control-plane/discover/events-cluster";
+import { unlistedNodes } from "../../control-plane/discover/left-out";
 import { type ControlPlaneWithRoles, rolesOf } from "../../control-plane/discover/roles";
 import { discoverInstalledServices, servicesToProbe } from "../../control-plane/discover/services";
 import { diagnoseNodes, withPlanAdvice } from "../../control-plane/doctor/diagnose";
@@ -15,13 +16,14 @@ import { checkRecoveryOnce, planOnce } from "../../control-plane/plan/planner";
 import { withoutRetired } from "../../control-plane/plan/propose/retirement";
 import { type RecoveryCheck, recoveryNotChecked } from "../../control-plane/plan/recoverability";
 import { withoutSymptomRemedies } from "../../control-plane/plan/report/remedies";
+import { damagedRecordKind, isWhole, restoreFindings } from "../../control-plane/plan/restore/unfinished";
 import { isWait } from "../../control-plane/step";
 import { type Advice, advice, maskAdvice, quorate } from "../../core/advice";
 import { type Finding, fault, hasFault, note, shellDeniedCode } from "../../core/finding";
 import { pendingCode } from "../../core/inconclusive-codes";
 import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
-import { isAboutData, type Situation } from "../../core/next-step";
+import { isAboutData, type Situation, unfinishedRestoreCode } from "../../core/next-step";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { findDisagreements } from "../../etcd/disagreements";
 import { answered } from "../../etcd/observation";
@@ -32,7 +34,7 @@ import type { RecordedControlPlane } from "../../stack/recorded-control-plane";
 import { checkDiscoveredRecovery } from "../discovered-recovery";
 import { BackupKeySearch } from "../open/backup-keys";
 import { nodeObserver, observeUndeclaredNodes, type WaitingSign } from "../open/observer";
-import { findRestoreOffers, type RestoreOffer } from "./restore-offers";
+import { findRestoreOffers, offersWithoutDead, type RestoreOffer } from "./restore-offers";
 import { isFault } from "./result";
 
 export interface ClusterNodes {
@@ -172,7 +174,17 @@ async function examineUndeclared(
   const discovered = await observeUndeclaredNodes(nodes, wish, sign);
   const { controlPlane, observations, etcd, events } = discovered;
   const undeclared = advice`this stack does not declare etcd; run ${quorate("preview")} to see the setting to add`;
-  const offers = isOfStack ? [] : findRestoreOffers(discovered);
+  const recorded = restoreFindings(observations, ({ members }) => {
+    const named = members.map(({ node }) => node).filter((node) => node in nodes.nodes);
+    return isWhole(
+      observations,
+      named.length > 0 ? named : Object.keys(controlPlane.etcd?.members ?? {}),
+      members.length,
+    );
+  });
+  const isUnfinished = hasFault(recorded);
+  const withoutDead = isOfStack || isUnfinished ? [] : await offersWithoutDead(nodes, observations);
+  const offers = isOfStack || isUnfinished || withoutDead.length > 0 ? withoutDead : findRestoreOffers(discovered);
   const restoring = offers.length > 0 ? "restore etcd; the complete commands are at the end of this report" : undefined;
   const { livePlan, symptoms, causes } = findCauses(
     controlPlane,
@@ -180,7 +192,10 @@ async function examineUndeclared(
     isOfStack ? undeclared : restoring,
     history,
   );
-  const found = [...causes, ...findFileFaults(controlPlane, observations, causes)];
+  // The discovered members are only those that have joined, so the plan cannot judge the record.
+  const others = causes.filter(({ kind }) => kind !== unfinishedRestoreCode && kind !== damagedRecordKind);
+  const unlisted = isUnfinished ? [] : unlistedNodes(discovered).map(notAMember);
+  const found = [...recorded, ...others, ...unlisted, ...findFileFaults(controlPlane, observations, causes)];
   // Without a declaration, a refusal that a cause explains says nothing that helps.
   const blockers = livePlan.blockers.filter(
     (blocker) =>
@@ -194,12 +209,19 @@ async function examineUndeclared(
     planned: { blockers, repair: isOfStack && found.some(isFault) ? seeRepairs : undefined },
     remarks: [...events, ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd, observations))],
     offers,
-    declarable: needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,
+    declarable: !isUnfinished && needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,
     checkRecovery: () =>
       isOfStack && etcd.kind !== "none"
         ? recoveryNotChecked("this stack does not declare etcd")
         : checkDiscoveredRecovery(discovered),
   };
+}
+
+function notAMember(node: string): Finding {
+  return fault("etcd-not-a-member", node, "etcd is installed, but this node is not a member of the cluster", {
+    about: "etcd",
+    nextStep: advice`if a restore was interrupted, run its command again; if the node should join, declare its member and run ${quorate("up")}; otherwise leave it out`,
+  });
 }
 
 function findCauses(

@@ -1,19 +1,51 @@
 // Finds the sources from which a cluster without a project can be restored, if it has lost its quorum or its data.
 
-import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
+import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
+import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
 import { planLive } from "../../control-plane/doctor/live-plan";
 import { actionsOf } from "../../core/advice";
+import { nameRisk } from "../../core/consent/risk";
 import type { RestoreAction } from "../../core/next-action";
 import { observedViews } from "../../etcd/assessment";
 import { etcdRestoreSchema } from "../../etcd/declaration";
 import { isEmptyStore } from "../../etcd/plan/adopt";
-import { findEarlierData, findUnusedData, restoreOf } from "../../etcd/plan/assess/unused-data";
+import {
+  describeUnused,
+  findArchives,
+  findEarlierData,
+  findUnusedData,
+  restoreOf,
+} from "../../etcd/plan/assess/unused-data";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { servingClusters } from "../../etcd/plan/assess/votes";
+import type { NodeObservation } from "../../nodes/observation";
+import { nodeObserver } from "../open/observer";
+import { beforePowerOn, findDeadMachines, leftOutRisks, withoutNodes } from "../restore/dead-machines";
 
 export interface RestoreOffer {
   readonly action: RestoreAction;
   readonly title: string;
+  /** The IDs of the risks that the command accepts. */
+  readonly accept?: readonly string[];
+  /** What else the operator must do. */
+  readonly caution?: string;
+}
+
+/** Returns the offers for the nodes that answer, in case the other machines are gone for good. */
+export async function offersWithoutDead(
+  nodes: ControlPlaneWithRoles,
+  observations: readonly NodeObservation[],
+): Promise<readonly RestoreOffer[]> {
+  const dead = findDeadMachines(nodes, observations);
+  const hasQuorum = observedViews(observations.map(viewOf)).some(({ etcd }) => etcd.read.kind === "seen");
+  if (dead.length === 0 || hasQuorum) return [];
+  const known = { mayLeaveOut: true };
+  const rest = await discoverControlPlane(withoutNodes(nodes, dead), nodeObserver(), undefined, known);
+  const accept = leftOutRisks(rest).map((risk) => nameRisk(risk).id);
+  const [offer] = accept.length === 0 ? [] : findRestoreOffers(rest);
+  if (offer === undefined) return [];
+  const title = `only if ${dead.join(" and ")} cannot be brought back: ${offer.title}`;
+  return [{ ...offer, title, accept, caution: beforePowerOn(dead) }];
 }
 
 /** Returns the sources to restore from, newest data first. Empty if the cluster needs no restore. */
@@ -52,7 +84,10 @@ export function findRestoreOffers({ controlPlane, observations }: DiscoveredCont
     return [{ action: { kind: "restore", source: { kind: "survivor", node } }, title }, fromSnapshot];
   }
   const [unused] = findUnusedData(views, undefined);
-  if (unused === undefined) return [fromSnapshot];
+  const archived = findArchives(views)
+    .slice(0, 1)
+    .map((data) => ({ action: { ...restoreOf(data), ...consent }, title: `from the archive ${describeUnused(data)}` }));
+  if (unused === undefined) return [fromSnapshot, ...archived];
   const title = `from the unused data in ${unused.path} on ${unused.node}`;
   return [{ action: { ...restoreOf(unused), ...consent }, title }, fromSnapshot];
 }

@@ -52,6 +52,7 @@ export function openNodes(
       (await accessTo(node).openEtcd?.(node)) ?? failed("not-asked", `${node} has no connection to etcd`),
     openApi: async (node, kubeconfigs) => accessTo(node).openApi?.(node, kubeconfigs),
     copyWal: async (node, ...paths) => accessTo(node).copyWal?.(node, ...paths),
+    recordRestore: async (node, record) => accessTo(node).recordRestore?.(node, record),
     lock: async (node) => (await accessTo(node).lock?.(node)) ?? { kind: "held" },
     unlock: async (node) => accessTo(node).unlock?.(node),
     apply: async (step) => {

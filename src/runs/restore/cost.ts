@@ -11,7 +11,7 @@ import { isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { observedViews } from "../../etcd/assessment";
 import { clusterHeldBy, mayRun, revisionHeldBy } from "../../etcd/observation";
-import { describeUnused, findUnusedData } from "../../etcd/plan/assess/unused-data";
+import { describeUnused, findArchives, findUnusedData } from "../../etcd/plan/assess/unused-data";
 import { hasUsableData } from "../../etcd/plan/restore/held-data";
 import { isBlank } from "../../etcd/planning";
 import type { KeySpace } from "../../etcd-data/key-space";
@@ -99,7 +99,9 @@ export async function costOfSnapshot(
 /** A damaged member's files can hold writes that no backup has. A snapshot file may already be the result of a salvage. */
 export function salvageAdvice({ views, options }: ObservedSession): readonly string[] {
   if ((options.snapshot ?? options.dataDir) !== undefined) return [];
-  const unused = findUnusedData(observedViews(views), undefined)
+  const observed = observedViews(views);
+  const archives = observed.some(({ etcd }) => hasUsableData(etcd)) ? [] : findArchives(observed);
+  const unused = [...findUnusedData(observed, undefined), ...archives]
     .slice(0, 1)
     .map((data) => `${describeUnused(data)} has etcd data too. If that is newer, restore it with --data-dir.`);
   if (newestResponder(views) !== undefined) return unused;

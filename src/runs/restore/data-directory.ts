@@ -2,15 +2,13 @@
 
 import { mkdirSync, rmSync } from "node:fs";
 import { join, posix } from "node:path";
-import { newestArchive } from "../../control-plane/node-access";
 import { advice, quorate } from "../../core/advice";
 import { inputError, isRecoveryError } from "../../core/errors";
-import { majorityOf } from "../../core/majority";
 import { quoteWord } from "../../core/quote";
-import { observedViews } from "../../etcd/assessment";
-import { findUnusedData } from "../../etcd/plan/assess/unused-data";
+import { type ObservedView, observedViews } from "../../etcd/assessment";
+import { findArchives, findUnusedData } from "../../etcd/plan/assess/unused-data";
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
-import { resolveMember, resolveMembers } from "../../etcd/settings";
+import { resolveMember } from "../../etcd/settings";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { type Salvaged, salvage } from "../../etcd-data/salvage";
 import { isWhole } from "../../etcd-data/salvage/report";
@@ -66,30 +64,38 @@ export async function compareWithPeers(
 }
 
 /**
- * Writes a snapshot of the newest data that the members have archived, if that continues `earlier`. Its revision is then higher, because
- * no restore lowers a revision. `isComplete` is true if the data of a majority was read, which has every acknowledged write.
+ * Writes a snapshot of the newest data that a stopped cluster has left on the nodes, in place or archived. `unread` lists the members
+ * without intact data. Every acknowledged write is on a majority.
  */
-export async function snapshotOfArchives(session: RestoreSession, earlier: KeySpace, restoredIds: readonly string[]) {
-  const { etcd } = session;
-  const members = resolveMembers(etcd);
-  const read = new Set<string>();
-  let { revision } = earlier;
-  let file: string | undefined;
-  for (const { node, archiveDirectory, dataDirectory } of members) {
-    for (const archives of [archiveDirectory, `${dataDirectory}/.quorate-archive`])
-      await readIfIntact(session, `${node}:${archives}/${newestArchive}`, (data) => {
-        if (uidOf(session, data) !== uidOf(session, earlier) || data.revision < earlier.revision) return;
-        // A member that had to join twice has archived the restored data too.
-        if (restoredIds.includes(data.clusterId ?? "")) return;
-        if (data.revision > revision) {
-          const path = join(session.directory, `archived-${data.revision}.db`);
-          writeSnapshot(path, data, data);
-          [file, revision] = [path, data.revision];
-        }
-        read.add(node);
-      });
+export async function snapshotOfCluster(session: RestoreSession, views: readonly ObservedView[], clusterId: string) {
+  let newest: { readonly file: string; readonly directory: string; readonly revision: number } | undefined;
+  const unread: string[] = [];
+  for (const node of Object.keys(session.etcd.members)) {
+    const data = views.find((view) => view.node === node)?.etcd.data;
+    const isInPlace = data?.identity?.clusterId === clusterId && !data.isQuarantined;
+    const path = isInPlace
+      ? `${data.directory}/member`
+      : data?.archives?.find((own) => own.clusterId === clusterId)?.path;
+    const directory = `${node}:${path}`;
+    const keep = (salvaged: Salvaged): true => {
+      const { revision } = salvaged;
+      if (newest !== undefined && revision <= newest.revision) return true;
+      if (newest !== undefined) rmSync(newest.file);
+      const file = join(session.directory, `cluster-${revision}.db`);
+      newest = undefined;
+      writeSnapshot(file, salvaged, salvaged);
+      newest = { file, directory, revision };
+      return true;
+    };
+    if (path === undefined || !(await readIfIntact(session, directory, keep))) unread.push(node);
   }
-  return { file, isComplete: read.size >= majorityOf(members.length) };
+  return { newest, unread };
+}
+
+/** Returns the revision in the newest archive. Clients may have seen it, although no member has it any more. */
+export async function archivedRevision(session: ObservedSession): Promise<number | undefined> {
+  const [archive] = findArchives(observedViews(session.views));
+  return archive && readIfIntact(session, `${archive.node}:${archive.path}`, ({ revision }) => revision);
 }
 
 function uidOf({ etcd }: RestoreSession, data: KeySpace): string | undefined {

@@ -5,15 +5,22 @@ import { scratchDirectory } from "../../adapters/private-directory";
 import { type ArchivedFiles, readArchive } from "../../backup/repository/file-archive";
 import { readSnapshotMembers } from "../../backup/snapshot/members";
 import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
-import { withBackupFiles } from "../../control-plane/discover/backup";
-import { findInstallations } from "../../control-plane/discover/installations";
+import { withBackupFiles, withManifestsOf } from "../../control-plane/discover/backup";
+import { unlistedNodes } from "../../control-plane/discover/left-out";
 import { findLostPods } from "../../control-plane/discover/manifests";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
+import { skippingHash } from "../../control-plane/node-access";
 import { lockBlockers } from "../../control-plane/plan/machines/node-blockers";
-import { advice, quorate } from "../../core/advice";
-import { blockedError, inputError } from "../../core/errors";
-import type { Environment } from "../backup/source";
-import { nodeObserver, observeUndeclaredNodes } from "../open/observer";
+import { findOpenRecord } from "../../control-plane/plan/restore/unfinished";
+import { acceptRisks, advice, quorate } from "../../core/advice";
+import { blockedError, hostUnreachableError, inputError, isRecoveryError } from "../../core/errors";
+import { bootstrapMemberId } from "../../etcd/cluster-id";
+import { pausedDirectoryOf } from "../../etcd/steps/manifests";
+import { observedNode } from "../../nodes/observation";
+import { refuseLeftOutMembers } from "../../project/capture/health";
+import { type Environment, sourceConsents } from "../backup/source";
+import { nodeObserver } from "../open/observer";
+import { beforePowerOn, findDeadMachines, leftOutRisks, withoutNodes } from "./dead-machines";
 import type { RestoreRequest } from "./session";
 import { openSnapshotData, requestedPoint } from "./source";
 
@@ -23,7 +30,11 @@ export interface Derivation {
   readonly origin: string;
   /** True if the backup puts back the key of kubeadm's CA, so that expired certificates can be renewed. */
   readonly getsCaKey: boolean;
+  /** The named machines that the declaration leaves out, because they do not answer. */
+  readonly dead?: readonly string[];
 }
+
+type Observe = ReturnType<typeof nodeObserver>;
 
 /** @throws RecoveryError "input" if neither the nodes nor the source show how etcd is run. */
 export async function deriveControlPlane(
@@ -31,9 +42,22 @@ export async function deriveControlPlane(
   options: RestoreRequest,
   nodes: ControlPlaneWithRoles,
 ): Promise<Derivation> {
-  const seen = await observeUndeclaredNodes(nodes);
+  const named = await discoverControlPlane(nodes, nodeObserver(), undefined, { mayLeaveOut: true });
+  const dead = findDeadMachines(nodes, named.observations);
+  if (dead.length > 0) {
+    const derived = await deriveControlPlane(context, options, withoutNodes(nodes, dead)).catch((error) => {
+      if (!isRecoveryError(error) || error.risks === undefined) throw error;
+      const gone = advice`if they are gone for good, ${acceptRisks(error.risks.map(({ id }) => id))}`;
+      const hint = advice`bring them back; ${gone}, and ${beforePowerOn(dead)}`;
+      const message = `${dead.join(" and ")} did not answer, and etcd may still be running there`;
+      throw Object.assign(hostUnreachableError("connect", message, { hint }), { risks: error.risks });
+    });
+    // Otherwise nobody has said that they are gone.
+    if (leftOutRisks(derived.seen).length > 0) return { ...derived, dead };
+  }
+  const { seen, observe } = await withUnfinishedRestore(nodes, named);
   const isReachable = seen.observations.some(({ kind }) => kind === "observed");
-  const [locked] = seen.observations.flatMap((node) => (node.kind === "observed" ? lockBlockers(node) : []));
+  const [locked] = named.observations.flatMap((node) => (node.kind === "observed" ? lockBlockers(node) : []));
   // guard: derive-during-other-run
   if (locked !== undefined)
     throw blockedError(`cannot derive a declaration while another run changes the nodes: ${locked.message}`, [], {
@@ -43,15 +67,15 @@ export async function deriveControlPlane(
     seen.etcd.kind === "seen" &&
     unlistedNodes(seen).length === 0 &&
     findLostPods(seen.controlPlane, seen.observations).every(({ from }) => from !== undefined);
-  const hasSource = options.survivor === undefined && options.dataDir === undefined;
+  const hasSource = (options.survivor ?? options.dataDir ?? options.finish ?? options.goBack) === undefined;
   const derived =
     isReachable && !isComplete && hasSource
-      ? await deriveWithSource(context, options, nodes, seen)
+      ? await deriveWithSource(context, options, nodes, observe)
       : { seen, origin: "the nodes", getsCaKey: false };
   // guard: derive-without-etcd
   if (isReachable && derived.seen.etcd.kind === "none")
     throw inputError("cannot derive a declaration: no node has etcd's manifest or unit", {
-      hint: `if etcd.yaml was moved away, move it back to ${nodes.manifestDirectory}; for reinstalled nodes, restore a backup that has their files (--store), under the node names in that backup; to resume an interrupted restore, repeat its command on the same machine`,
+      hint: `if etcd.yaml was moved away, move it back to ${nodes.manifestDirectory}; for reinstalled nodes, restore a backup that has their files (--store), under the node names in that backup`,
     });
   const unlisted = unlistedNodes(derived.seen).join(", ");
   // guard: derive-without-installed-member
@@ -62,21 +86,33 @@ export async function deriveControlPlane(
         hint: `if another node has started a cluster of its own, stop etcd there and run the same command again; if ${unlisted} belongs to another cluster, leave it out`,
       },
     );
+  if (derived.seen.etcd.kind === "seen") refuseLeftOutMembers(derived.seen, sourceConsents(options));
   return derived;
 }
 
-/** Returns the nodes that have etcd's manifest or unit, and that a restore with this declaration would leave as they are. */
-function unlistedNodes({ controlPlane: { etcd }, observations }: DiscoveredControlPlane): readonly string[] {
-  if (etcd === undefined) return [];
-  const { installed } = findInstallations(observations, etcd.runner);
-  return installed.map(({ node }) => node).filter((node) => !(node in etcd.members));
+/** Discovers the nodes as they were before an unfinished restore: with its members, and with the manifests that it has paused. */
+async function withUnfinishedRestore(nodes: ControlPlaneWithRoles, named: DiscoveredControlPlane) {
+  const observer = nodeObserver(undefined, named.observations);
+  const record = findOpenRecord(named.observations);
+  if (record === undefined) return { seen: named, observe: observer };
+  const paused = await observer({ ...nodes, manifestDirectory: pausedDirectoryOf(nodes) }, skippingHash);
+  const observe: Observe = async (controlPlane, wish) =>
+    (await observer(controlPlane, wish)).map((node) =>
+      node.kind === "observed" ? withManifestsOf(node, observedNode(paused, node.node)) : node,
+    );
+  const members = record.members.map(({ name, peerUrl }) => ({
+    id: bootstrapMemberId(peerUrl, record.name),
+    name,
+    peerUrls: [peerUrl],
+  }));
+  return { seen: await discoverControlPlane(nodes, observe, undefined, { members, mayLeaveOut: true }), observe };
 }
 
 async function deriveWithSource(
   context: Environment,
   options: RestoreRequest,
   nodes: ControlPlaneWithRoles,
-  first: DiscoveredControlPlane,
+  observer: Observe,
 ): Promise<Derivation> {
   const directory = scratchDirectory();
   try {
@@ -89,15 +125,14 @@ async function deriveWithSource(
       await backup?.fetchArchive(node, tarFile);
       archives.set(node, await readArchive(tarFile));
     }
-    const observer = nodeObserver(undefined, first.observations);
-    const observe: typeof observer = async (controlPlane, wish) =>
+    const observe: Observe = async (controlPlane, wish) =>
       (await observer(controlPlane, wish)).map((node) => {
         const files = archives.get(node.node);
         return node.kind === "observed" && files ? withBackupFiles(node, files, nodes.manifestDirectory) : node;
       });
     const members = readSnapshotMembers(file)?.members ?? [];
     return {
-      seen: await discoverControlPlane(nodes, observe, undefined, { members }),
+      seen: await discoverControlPlane(nodes, observe, undefined, { members, mayLeaveOut: true }),
       origin: `the nodes and ${archives.size > 0 ? `the files of backup ${backup?.id}` : "the snapshot's member list"}`,
       getsCaKey:
         options.files !== "none" && [...archives.values()].some((files) => files.has("/etc/kubernetes/pki/ca.key")),

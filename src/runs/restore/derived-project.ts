@@ -1,5 +1,5 @@
-// The private project of a restore that has none. A half-restored node lacks manifests, so an unfinished restore keeps its project.
-// Every other restore gets a new one, because the cluster may have changed since.
+// The private project of a restore that has none. Every run derives a new one. Only an unfinished restore of release 0.3.0 or earlier
+// needs its old project, because it has left no record on the nodes.
 
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
@@ -27,7 +27,7 @@ const resumableMs = 24 * 3600 * 1000;
 export class DerivedProject {
   private constructor(readonly folder: string) {}
 
-  /** Returns the project of the newest restore on these nodes, if that restore has not finished. */
+  /** Returns the project of the newest such restore on these nodes, if that restore has not finished. */
   static findUnfinished(env: NodeJS.ProcessEnv, nodes: ControlPlaneDeclaration): DerivedProject | undefined {
     const parent = parentOf(env, nodes);
     const names = fs.existsSync(parent) ? fs.readdirSync(parent).filter((name) => /^\d+T\d+Z$/.test(name)) : [];
@@ -38,7 +38,7 @@ export class DerivedProject {
 
   /** Writes a project without a stack. It holds its own state. */
   static create(env: NodeJS.ProcessEnv, nodes: ControlPlaneDeclaration): DerivedProject {
-    const folder = path.join(parentOf(env, nodes), new Date().toISOString().replace(/[-:.]/g, ""));
+    const folder = path.join(parentOf(env, nodes), `run-${new Date().toISOString().replace(/[-:.]/g, "")}`);
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     writeProject(folder, { name: "restore", backend: { url: `file://${folder}` } });
     return new DerivedProject(folder);
@@ -47,12 +47,6 @@ export class DerivedProject {
   /** Only the directory's mode protects the stack's secrets, so that any later run can resume. The user's own settings for other projects must not apply. */
   get environment(): Readonly<Record<string, string>> {
     return { PULUMI_CONFIG_PASSPHRASE: "", PULUMI_BACKEND_URL: `file://${this.folder}`, PULUMI_STACK: derivedStack };
-  }
-
-  /** Returns a shell command that runs `command` in this project. */
-  commandLine(command: string): string {
-    const variables = Object.entries(this.environment).map(([name, value]) => `${name}=${quoteWord(value)}`);
-    return `${variables.join(" ")} ${command} -C ${quoteWord(this.folder)}`;
   }
 
   /** `unused`: no node was changed from this project. */

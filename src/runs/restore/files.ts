@@ -1,13 +1,8 @@
-// Unpacks a backup's files for the planner, and compares them with the nodes' files.
+// Compares a backup's files with the nodes' files.
 
-import { createHash } from "node:crypto";
-import { createReadStream, createWriteStream, rmSync } from "node:fs";
-import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
-import { createGzip } from "node:zlib";
 import type { SettingDifference } from "../../backup/plan/restore-settings";
-import { apiServerFlag, readArchive } from "../../backup/repository/file-archive";
 import { compareNode } from "../../backup/restore/compare-files";
+import { fetchArchives } from "../../backup/restore/source-backup";
 import { needsOf, type SnapshotNeeds } from "../../backup/snapshot/needs";
 import type { NodeFiles } from "../../control-plane/backup-files";
 import { countText } from "../../core/count";
@@ -16,7 +11,7 @@ import type { RestoreFiles } from "../../etcd/restore-files";
 import type { NodeObservation } from "../../nodes/observation";
 import { type EncryptionKeys, keyStatus } from "../../objects/encryption";
 import type { RestoreSession } from "./session";
-import type { SnapshotData, SourceBackup } from "./source";
+import type { SnapshotData } from "./source";
 
 export type NodeDifference = SettingDifference & { readonly node: string };
 
@@ -60,7 +55,8 @@ export async function compareFiles(
   const reachable = observations
     .filter(({ kind, node }) => kind === "observed" && node in site.controlPlane.nodes)
     .map(({ node }) => node);
-  const archives = backup === undefined ? {} : await fetchArchives(session, backup);
+  const archives =
+    backup === undefined ? {} : await fetchArchives(site.controlPlane, session.directory, backup, options.filesOnly);
   const declared = { archives, mode: options.files, ...knownFields({ takenAt: backup?.takenAt }) };
   let needs: SnapshotNeeds | undefined;
   const readNeeds = (): SnapshotNeeds => {
@@ -103,46 +99,4 @@ export async function compareFiles(
         .map(({ prefix, values }) => `${countText(values, "value")} can be read only with the KMS key for ${prefix}.`),
     ],
   };
-}
-
-/** A node without an archive borrows one from a node with its role. The nodes that are no longer declared come first, one for each. */
-async function fetchArchives(
-  { site, directory, etcd, options }: RestoreSession,
-  backup: SourceBackup,
-): Promise<RestoreFiles["archives"]> {
-  const { nodes } = site.controlPlane;
-  const hasApiServer = (node: string): boolean =>
-    "kube-apiserver" in { ...nodes[node]?.staticPods, ...nodes[node]?.services };
-  const borrowers = Object.keys(nodes)
-    .filter((node) => !backup.nodes.includes(node) && options.filesOnly !== true)
-    .filter((node) => hasApiServer(node) || node in etcd.members)
-    .sort();
-  const fetch = async (node: string, index: number) => {
-    const tarFile = join(directory, `backup-${index}.tar`);
-    await backup.fetchArchive(node, tarFile);
-    const isApiServer =
-      borrowers.length > 0 && apiServerFlag(await readArchive(tarFile), "--etcd-servers") !== undefined;
-    return { node, isApiServer, archive: await compress(tarFile) };
-  };
-  const wanted = backup.nodes.filter((node) => node in nodes || borrowers.length > 0).sort();
-  const fetched = await Promise.all(wanted.map(fetch));
-  const own = fetched.filter(({ node }) => node in nodes);
-  const archives: RestoreFiles["archives"] = Object.fromEntries(own.map(({ node, archive }) => [node, archive]));
-  const unused = new Set(fetched.filter(({ node }) => !(node in nodes)));
-  for (const node of borrowers) {
-    const lender = [...unused, ...fetched].find(({ isApiServer }) => isApiServer === hasApiServer(node));
-    if (lender === undefined) continue;
-    unused.delete(lender);
-    archives[node] = { ...lender.archive, from: lender.node };
-  }
-  return archives;
-}
-
-async function compress(tarFile: string): Promise<RestoreFiles["archives"][string]> {
-  const file = `${tarFile}.gz`;
-  const hash = createHash("sha256");
-  const gzip = createGzip().on("data", (chunk: Buffer) => hash.update(chunk));
-  await pipeline(createReadStream(tarFile), gzip, createWriteStream(file, { mode: 0o600 }));
-  rmSync(tarFile);
-  return { file, sha256: hash.digest("hex") };
 }

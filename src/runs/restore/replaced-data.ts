@@ -3,15 +3,19 @@
 import { constants, copyFileSync, existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { storedSnapshotsDirectory } from "../../backup/snapshot/stored";
+import { observeSkippingHashes } from "../../control-plane/converge/round";
+import { hasRestoredData, newestResponder } from "../../control-plane/plan/restore/request";
+import { findRestoreRecord } from "../../control-plane/plan/restore/unfinished";
 import { replaceFile } from "../../core/durable-file";
 import { isRecoveryError } from "../../core/errors";
+import { majorityOf } from "../../core/majority";
 import { observedViews } from "../../etcd/assessment";
-import { idsRestoredUnder } from "../../etcd/cluster-id";
 import type { EtcdRestore } from "../../etcd/declaration";
-import { revisionHeldBy } from "../../etcd/observation";
+import { clusterHeldBy, revisionHeldBy } from "../../etcd/observation";
+import { viewOf } from "../../etcd/plan/assess/views";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { openNodes } from "../open/nodes";
-import { snapshotOfArchives } from "./data-directory";
+import { snapshotOfCluster } from "./data-directory";
 import { refusal } from "./refusal";
 import type { ObservedSession, RestoreSession } from "./session";
 
@@ -39,26 +43,30 @@ export function keepReplacedData(
 }
 
 /**
- * Replaces the kept snapshot with the data that the restore has archived, because the old cluster accepted writes until it was stopped.
- * Returns false if some of those writes may be missing.
+ * Keeps the data that a finished restore has archived, because the old cluster accepted writes until it was stopped. Returns the kept
+ * file, if any. `isComplete` is false if some of those writes may be missing.
  */
-export async function addLastWrites(session: RestoreSession, restore: EtcdRestore, keptFile: string): Promise<boolean> {
-  const { nodes } = await openNodes(session.site.controlPlane, () => undefined);
-  const kept = openSnapshot(keptFile);
+export async function keepLastWrites(session: ObservedSession, restore: EtcdRestore, keptFile: string | undefined) {
+  const { controlPlane } = session.site;
+  const { nodes } = await openNodes(controlPlane, () => undefined);
   try {
-    const { file, isComplete } = await snapshotOfArchives(
-      { ...session, nodes },
-      kept,
-      idsRestoredUnder(session.etcd, restore.name),
-    );
-    keepReplacedData(session, restore, file);
-    return isComplete;
+    const observations = await observeSkippingHashes(controlPlane, nodes);
+    const { replaced, members = [] } = findRestoreRecord(observations) ?? {};
+    // The kept file has the data of this member, unless an earlier run has made it.
+    const responder = observedViews(session.views).find(({ node }) => node === newestResponder(session.views))?.etcd;
+    const isOld = responder !== undefined && !hasRestoredData({ ...session.etcd, restore }, session.views);
+    const clusterId = isOld ? clusterHeldBy(responder) : replaced?.clusterId;
+    if (clusterId === undefined || (!isOld && session.options.goBack === true)) return { file: keptFile };
+    const views = observedViews(observations.map(viewOf));
+    const { newest, unread } = await snapshotOfCluster({ ...session, nodes }, views, clusterId);
+    const seen = clusterId === replaced?.clusterId ? replaced.revision : 0;
+    const isComplete = (newest?.revision ?? 0) >= seen && unread.length < majorityOf(members.length);
+    return { file: keepReplacedData(session, restore, newest?.file), isComplete };
   } catch (error) {
     // The restore has succeeded, even if this machine has no space for the copy.
     if (!isRecoveryError(error) && (error as NodeJS.ErrnoException).code === undefined) throw error;
-    return false;
+    return { file: keptFile, isComplete: false };
   } finally {
-    kept.close();
     await nodes.close();
   }
 }

@@ -17,11 +17,16 @@ export interface RestoreRequest extends SourceOptions {
   readonly snapshot?: string;
   /** NODE:DIR */
   readonly dataDir?: string;
+  readonly finish?: boolean;
+  readonly goBack?: boolean;
+  /** Describes a `snapshot` that was made from data on the nodes. */
+  readonly title?: string;
+  readonly rollBack?: boolean;
   readonly filesFrom?: string;
   readonly filesOnly?: boolean;
   readonly files: FileMode;
-  /** Set if the project was derived from the nodes. `command` completes a command such as "up", so that it works in any directory. */
-  readonly derived?: { readonly nodeOptions: string; command(words: string): string };
+  /** Set if the project was derived from the nodes. */
+  readonly derived?: { readonly nodeOptions: string };
 }
 
 export interface RestoreSession {

@@ -1,13 +1,7 @@
 // Opens and checks the data that `quorate restore` is asked to restore. Does not change a node.
 
 import { dirname, join } from "node:path";
-import {
-  archivedNodes,
-  type BackupSecrets,
-  type DeclaredPlaces,
-  fetchPart,
-  type NodeBackup,
-} from "../../backup/repository/node-backups";
+import type { DeclaredPlaces } from "../../backup/repository/node-backups";
 import {
   type DataRequest,
   type DataSources,
@@ -15,6 +9,7 @@ import {
   type OpenedData,
   openData,
 } from "../../backup/repository/open-data";
+import { type SourceBackup, sourceBackup } from "../../backup/restore/source-backup";
 import { advice, quorate } from "../../core/advice";
 import { inputError, unsupportedError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
@@ -47,21 +42,6 @@ export interface SnapshotData extends Described {
   readonly keys: KeySpace;
   /** The backup that has the nodes' files. Undefined for a snapshot file without --files-from. */
   readonly backup?: SourceBackup;
-}
-
-export interface SourceBackup {
-  readonly id: string;
-  readonly takenAt: string;
-  readonly isLatest: boolean;
-  /** The nodes whose files the backup has. */
-  readonly nodes: readonly string[];
-  /** Writes a node's files to `tarFile`, verified and uncompressed. */
-  fetchArchive(node: string, tarFile: string): Promise<void>;
-}
-
-export function sourceBackup(backup: NodeBackup, secrets: BackupSecrets, isLatest: boolean): SourceBackup {
-  const fetchArchive = (node: string, tarFile: string) => fetchPart(backup, node, secrets, tarFile);
-  return { id: backup.id, takenAt: backup.record.takenAt, isLatest, nodes: archivedNodes(backup), fetchArchive };
 }
 
 /** @throws RecoveryError if the time is invalid. */
@@ -153,7 +133,7 @@ export async function openSnapshotData(session: SourceSession, point: DataReques
     const own =
       origin.kind === "backup" ? sourceBackup(origin.backup, sources.secrets, given.kind === "latest") : undefined;
     const backup = files?.backup ?? own;
-    const title = `${titleOf(data, options)} (revision ${revision})${files ? `, with the files of backup ${files.backup.id}` : ""}`;
+    const title = `${options.title ?? `${titleOf(data, options)} (revision ${revision})`}${files ? `, with the files of backup ${files.backup.id}` : ""}`;
     const key = origin.kind === "file" ? `snapshot ${sha256}` : `backup ${origin.backup.record.clusterId} ${revision}`;
     const warnings = [...data.warnings, ...(files?.warnings ?? [])];
     return {

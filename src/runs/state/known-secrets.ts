@@ -61,7 +61,7 @@ function markWithin(value: JsonValue): JsonValue {
 
 /** Checks whether a config value is a secret input or contains one. Pulumi passes a structured value as JSON text. */
 export function hasCredential(name: string, text: string): boolean {
-  if (["etcdPassword", "secretFiles", "secretValues"].includes(name)) return true;
+  if (["backupKey", "etcdPassword", "secretFiles", "secretValues"].includes(name)) return true;
   return (
     secretInputs.has(name) || containsPrivateKey(text) || containsSecretInput(parsedJson(text) as JsonValue | undefined)
   );

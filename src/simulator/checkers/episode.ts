@@ -42,6 +42,12 @@ export class Judge {
       if (etcd !== undefined && hasQuorum(etcd, group)) this.lineage.addRollback(group);
   }
 
+  /** The script of a killed rollback has gone on, and may have restored the data. */
+  adoptRestored(before: World, after: World): void {
+    for (const group of Object.keys(after.etcd?.groups ?? {}))
+      if (this.allowsRollback && before.etcd?.groups[group] === undefined) this.lineage.addRollback(group);
+  }
+
   /** Returns the checker of the run that starts now. */
   beforeUp(site: Site): OutcomeChecker {
     const { world: start, controlPlane } = site;
@@ -128,6 +134,13 @@ export class Judge {
     const isGivenUp =
       controlPlane.etcd?.restore !== undefined && (before.groups[group]?.revision ?? 0) < (this.newest?.revision ?? 0);
     if (!isGivenUp && !this.allowsRollback) this.report("quorum-kept", `${effect} caused a loss of quorum`);
+  }
+
+  /** Checks that the serving cluster is not below a revision that clients have seen. */
+  checkRevision({ etcd }: World, seen: number): void {
+    const served = etcd === undefined ? [] : worldNodes(etcd).flatMap((node) => memberData(node)?.revision ?? []);
+    if (Math.max(0, ...served) < seen)
+      this.report("revision-kept", `the revision fell from ${seen} to ${Math.max(0, ...served)}`);
   }
 
   /** Returns the newest intact copy. "alive" also searches machines that are unreachable now, but that the operator could bring back. */

@@ -4,6 +4,7 @@
 import { majorityOf } from "../../core/majority";
 import { includesUrl } from "../../core/url";
 import { diskSpaceForDatabase } from "../../etcd/database-size";
+import { openedRestore } from "../../etcd/declaration";
 import type { EtcdBlockerReason } from "../../etcd/etcd-plan";
 import { isRetired, withRetiredMembers } from "../../etcd/retired";
 import { hasLearners, isAtLeast } from "../../etcd/version";
@@ -124,7 +125,7 @@ export function justifiedRefusals(subject: DeclaredCluster, world: EtcdWorld): r
 
 /** Checks whether the declared restore cannot improve on a serving cluster: its source is one of the members, or an older snapshot. */
 function isSourceUnfit({ etcd }: DeclaredCluster, world: EtcdWorld): boolean {
-  const source = etcd.restore?.source;
+  const source = openedRestore(etcd)?.source;
   const cluster = trueCluster(world);
   if (source === undefined || cluster?.origin !== "adopted" || !isQuorate(world)) return false;
   return source.kind === "survivor" || source.revision < cluster.revision;

@@ -123,8 +123,8 @@ function take(site: Site, action: NextAction): Site | undefined {
       return site;
     case "restore": {
       // Each other source has an edit of the declaration that does the same.
-      const isBackup = action.source.kind === "newest-backup" || action.source.kind === "same";
-      return isBackup && world.backups?.[0] !== undefined ? site : undefined;
+      const isSimulated = ["newest-backup", "same", "finish", "go-back"].includes(action.source.kind);
+      return isSimulated && world.backups?.[0] !== undefined ? site : undefined;
     }
     case "restore-pki": {
       const next =

@@ -14,7 +14,7 @@ import type { Violation } from "../checkers/violation";
 import { type PartsUnderTest, runUp } from "../rehearsal/subject";
 import { memoryWorld, type World } from "../world";
 import { type Advice, adviceOf, type Command, followNextSteps, giveConsents } from "./operator";
-import { openRestore, type RestoreOptions, type RestoreRun } from "./restore-command";
+import { offeredWay, openRestore, type RestoreOptions, type RestoreRun } from "./restore-command";
 import { describeEvent, type Episode, type EpisodeEvent, type RestoreEvent } from "./script";
 import { applyDeclarationEvent, applyMachineEvent, createSite, endWipedMembers, type Site } from "./site";
 import { takeBackup } from "./take-backup";
@@ -77,7 +77,7 @@ class Player {
   isHealthy = false;
   /** The restore that the operator is trying to finish. */
   private restore: RestoreOptions | undefined;
-  /** The number of restores that the stack's state has recorded. A restore keeps its name until then. */
+  /** The number of `restore` commands so far, which names a new restore. */
   private restores = 0;
   private firstState: Site["recorded"] | undefined;
   private advice: readonly Advice[] = [];
@@ -118,6 +118,8 @@ class Player {
         await this.run(options, { killed });
         return;
       }
+      case "hand-over":
+        return this.handOver(event);
       case "recover":
         return this.recover();
       case "state-lost":
@@ -168,6 +170,21 @@ class Player {
     this.judge.checkDeadEnd(this.site, plan, `following the next steps did not finish the recovery in ${runsMax} runs`);
   }
 
+  /** A second operator, who knows nothing of the restore and has an older state or none, runs the command that doctor prints. */
+  private async handOver({ way, hasState }: Extract<EpisodeEvent, { kind: "hand-over" }>): Promise<void> {
+    const seen = Math.max(0, ...Object.values(this.site.world.etcd?.groups ?? {}).map(({ revision }) => revision));
+    const recorded = (hasState && this.firstState) || { lastRevision: undefined };
+    const site = { ...this.site, recorded, world: advance(this.site.world, pauseSeconds) };
+    const command = offeredWay(site, way);
+    if (command === undefined) return;
+    this.judge.adoptRestored(this.site.world, site.world);
+    [this.site, this.restore] = [site, command];
+    this.story.push({ source: "operator", text: `second operator: ${JSON.stringify(command)}` });
+    this.judge.allowsRollback ||= command.rollBack === true;
+    await this.recover();
+    if (this.isHealthy) this.judge.checkRevision(this.site.world, seen);
+  }
+
   /** The owner decides this without advice, so it may give up data. */
   private consent(): void {
     if (this.advice.every(({ consents }) => consents.length === 0)) return;
@@ -180,7 +197,14 @@ class Player {
 
   private choose(command: Command): void {
     const isSame = command.kind === "restore" && command.source.kind === "same";
-    this.restore = command.kind === "up" ? undefined : { ...(isSame && this.restore), ...command };
+    this.restore =
+      command.kind === "up"
+        ? undefined
+        : {
+            ...(isSame && this.restore),
+            ...command,
+            ...(isSame && { source: this.restore?.source ?? command.source }),
+          };
     this.judge.allowsRollback &&= isSame;
   }
 
@@ -191,8 +215,8 @@ class Player {
   ): Promise<ConvergeResult | undefined> {
     const { judge } = this;
     const { identify: _identify, alterFiles = (files) => files, ...parts } = this.parts;
-    const [backup] = this.site.world.backups ?? [];
-    const opened = options && backup && openRestore(this.site, backup, options, `backup-${this.restores}`);
+    const opened = options && openRestore(this.site, options, `backup-${this.restores++}`);
+    if (options?.source?.kind === "go-back" && opened === undefined) this.restore = undefined;
     const { world, controlPlane } = opened ?? this.site;
     const site = { ...this.site, world, controlPlane };
     const { request, compareFiles: compare } = opened ?? {};
@@ -239,7 +263,6 @@ class Player {
     const isRecorded = request === "data" && etcd && restoredClusterIds(etcd).some((id) => id === lastClusterId);
     const hasFiles =
       request === "files" && (plan.blockers.length === 0 || applied.some(({ kind }) => kind === "deliverPki"));
-    if (isRecorded === true) this.restores += 1;
     if (isRecorded === true || hasFiles || this.isHealthy) this.choose({ kind: "up" });
   }
 

@@ -3,13 +3,22 @@
 import { pathsToRestore, restorePkiStep } from "../../backup/plan/restore-pki";
 import type { BackupFiles, NodeFiles } from "../../control-plane/backup-files";
 import type { ConvergeEvent } from "../../control-plane/converge/round";
+import { planLive } from "../../control-plane/doctor/live-plan";
+import { noHistory } from "../../control-plane/plan/propose/etcd";
 import { hasRestoredData, withRestore } from "../../control-plane/plan/restore/request";
+import { canRestartOldCluster, judgeRepetition } from "../../control-plane/plan/restore/resume";
+import { findRestoreRecord } from "../../control-plane/plan/restore/unfinished";
+import { actionsOf } from "../../core/advice";
 import type { RestoreAction, RestorePkiAction } from "../../core/next-action";
-import { observedViews } from "../../etcd/assessment";
+import { unfinishedRestoreCode } from "../../core/next-step";
+import { type ObservedView, observedViews } from "../../etcd/assessment";
 import type { EtcdRestore } from "../../etcd/declaration";
 import { revisionHeldBy } from "../../etcd/observation";
 import { heldClusters } from "../../etcd/plan/assess/cluster-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
+import { worldNodes } from "../../etcd/world/etcd-world";
+import { contentSum, snapshotContent } from "../../etcd/world/new-ids";
+import type { RestoreRecord } from "../../nodes/restore-record";
 import { advance } from "../advance";
 import { compareWithBackup } from "../backup-files";
 import { archiveOf } from "../node-archive";
@@ -19,7 +28,9 @@ import { runStep } from "../script";
 import { nodeOf, type StoredBackup, type World } from "../world";
 import { observeSite, type Site } from "./site";
 
-export type RestoreOptions = Pick<RestoreAction, "rollBack" | "files" | "filesOnly" | "otherCluster">;
+export type RestoreOptions = Partial<
+  Pick<RestoreAction, "source" | "rollBack" | "files" | "filesOnly" | "otherCluster">
+>;
 
 export interface RestoreRun extends Pick<Subject, "controlPlane" | "request" | "compareFiles"> {
   /** The world, with the snapshot on the operator's machine. */
@@ -27,14 +38,23 @@ export interface RestoreRun extends Pick<Subject, "controlPlane" | "request" | "
   readonly noteEvent: (event: ConvergeEvent) => void;
 }
 
-/** `name` stays the same until the restore is recorded. */
-export function openRestore(site: Site, backup: StoredBackup, options: RestoreOptions, name: string): RestoreRun {
+/** Returns undefined if the command only starts the old members, or has no source. `fresh` is the name of a new restore. */
+export function openRestore(site: Site, options: RestoreOptions, fresh: string): RestoreRun | undefined {
   const { world, controlPlane: declared } = site;
-  const { files: mode = "missing", filesOnly = false } = options;
+  const observations = observeSite(site);
+  const views = observations.map(viewOf);
+  const observed = observedViews(views);
+  const last = findRestoreRecord(observations);
+  const isOnNodes = options.source?.kind === "finish" || options.source?.kind === "go-back";
+  const backup = isOnNodes ? sourceOnNodes(site, options, last, observed) : world.backups?.[0];
+  if (backup === undefined) return undefined;
+  const isSame = last?.source.kind === "snapshot" && last.source.sha256 === backup.sha256;
+  const repetition =
+    isSame && declared.etcd ? judgeRepetition(last, declared.etcd, observed, site.recorded.lastClusterId) : "new";
+  const name = last !== undefined && (repetition === "resume" || repetition === "record") ? last.name : fresh;
+  const { files: mode = isOnNodes ? "none" : "missing", filesOnly = false } = options;
   const { sha256, record } = backup;
   const snapshot = { file: `${storeDirectory}/${record.id}.db`, sha256, revision: record.revision };
-  const views = observeSite(site).map(viewOf);
-  const observed = observedViews(views);
   const cas = Object.values(backup.archives).flatMap(({ certificates }) => certificates.authorities);
   const restore: EtcdRestore = {
     name,
@@ -76,6 +96,41 @@ export function openRestore(site: Site, backup: StoredBackup, options: RestoreOp
       if (event.kind === "step-ended" && event.step.kind === "deliverPki") compared.delete(event.step.node);
     },
   };
+}
+
+/** Returns the snapshot of `--finish` or `--go-back`, as a backup without files. */
+function sourceOnNodes(
+  { world }: Site,
+  { source }: RestoreOptions,
+  record: RestoreRecord | undefined,
+  views: readonly ObservedView[],
+): StoredBackup | undefined {
+  const [model] = world.backups ?? [];
+  if (record === undefined || record.phase === "ended" || model === undefined || world.etcd === undefined)
+    return undefined;
+  if (source?.kind === "go-back" && canRestartOldCluster(record, views)) return undefined;
+  const { groups } = world.etcd;
+  const nodes = worldNodes(world.etcd);
+  const old = nodes
+    .flatMap(({ data, archive }) => [data, ...archive])
+    .filter((data) => data.kind === "present")
+    .filter(({ group }) => groups[group]?.clusterId === record.replaced?.clusterId)
+    .map(({ group, revision }) => ({ group, revision, sha256: contentSum(snapshotContent(group, revision, false)) }));
+  const delivered = nodes
+    .flatMap(({ snapshots }) => snapshots)
+    .filter(({ sha256 }) => record.source.kind === "snapshot" && sha256 === record.source.sha256);
+  const [found] = (source?.kind === "finish" ? delivered : old).toSorted((a, b) => b.revision - a.revision);
+  if (found === undefined) return undefined;
+  const { group, revision, sha256 } = found;
+  return { ...model, group, sha256, archives: {}, record: { ...model.record, id: sha256.slice(0, 12), revision } };
+}
+
+/** Returns the command that doctor prints for an unfinished restore, if it prints one. */
+export function offeredWay(site: Site, way: "finish" | "go-back"): RestoreAction | undefined {
+  const { controlPlane, recorded } = site;
+  const { notes } = planLive(controlPlane, observeSite(site), { ...noHistory, ...recorded });
+  const actions = notes.filter(({ kind }) => kind === unfinishedRestoreCode).flatMap((found) => actionsOf(found));
+  return actions.filter((action) => action.kind === "restore").find(({ source }) => source.kind === way);
 }
 
 /** Returns the world after `restore-pki`, or undefined if the command would fail or change nothing. */

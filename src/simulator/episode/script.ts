@@ -126,6 +126,9 @@ const operatorEvents = [
   z
     .strictObject({ kind: z.literal("recover") })
     .describe("Runs `up` and follows its next steps until the cluster is healthy."),
+  z
+    .strictObject({ kind: z.literal("hand-over"), way: z.enum(["finish", "go-back"]), hasState: z.boolean() })
+    .describe("A second operator runs the command that `doctor` prints for an unfinished restore, and recovers."),
   z.strictObject({ kind: z.literal("state-lost") }).describe("The next run has no Pulumi state."),
 ] as const;
 

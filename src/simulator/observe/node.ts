@@ -26,6 +26,7 @@ import {
   unknown,
 } from "../../nodes/observation";
 import { podIdentity } from "../../nodes/pod";
+import type { RestoreRecord } from "../../nodes/restore-record";
 import { describeService, isKubeletRunning } from "../../nodes/world/services";
 import { hasRuntime } from "../advance";
 import { podFile } from "../bare-nodes";
@@ -88,6 +89,7 @@ export function observeNode(
     ...(declared !== undefined &&
       hasRollout(declared) && { files: section("files", () => seen(observeFiles(world, name, declared.files ?? {}))) }),
     residue: section("residue", () => seen(observeResidue(node))),
+    ...(node.restore !== undefined && { restore: seen(node.restore as RestoreRecord) }),
     ...(controlPlane === undefined || !observesCertificates(controlPlane, name) || node.certificates === undefined
       ? {}
       : {

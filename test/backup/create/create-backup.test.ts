@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { expect } from "chai";
-import { type BackupRequest, createBackup } from "../../../src/backup/create/policy-backup";
+import { type BackupRequest, createBackup, pruneFirst } from "../../../src/backup/create/policy-backup";
 import type { ObjectStore } from "../../../src/backup/object-store";
 import { isComplete } from "../../../src/backup/policy-record";
 import { listPolicyBackups } from "../../../src/backup/repository";
@@ -253,6 +253,16 @@ describe("createBackup", function () {
         return store.put(key, data, options);
       };
       await expectFailure("input", withStore({ put }));
+    });
+
+    it("can first remove the expired backups of a full store, except the three newest", async () => {
+      const keeping = { policy: { ...policy, keep: { hours: 0, days: 30, weeks: 0 } } };
+      for (let count = 0; count < 4; count += 1) await create(keeping);
+      const before = await storedIds();
+      const clock = { nowMs: () => nowMs + dayMs, sleep: async () => undefined };
+      const { removed } = await pruneFirst({ controlPlane: declaration(3), policy, nodes: nodes.access, store, clock });
+      expect(removed).to.have.length(2);
+      expect(await storedIds()).to.deep.equal(before.slice(0, 3));
     });
 
     it("writes no record if a stored file reads back differently [guard: record-damaged-backup]", async () => {

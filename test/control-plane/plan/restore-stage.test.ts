@@ -71,7 +71,7 @@ describe("a restore that replaces a CA", () => {
 
   it("stops every member, writes the files, restarts the clients and restores, in one plan", () => {
     const { reasons, steps, runnable } = plan([], files);
-    expect([reasons, runnable]).to.deep.equal([[], ["etcdStopWriters"]]);
+    expect([reasons, runnable]).to.deep.equal([[], ["etcdDeliverSnapshot"]]);
     expectWording(steps.join("\n"));
   });
 

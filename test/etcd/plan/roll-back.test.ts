@@ -55,11 +55,11 @@ describe("planEtcd with a restore that replaces a cluster", () => {
       }
     }).timeout(30_000);
 
-  it("says which cluster it replaces, and stops the API servers first", () => {
+  it("says which cluster it replaces, and stops the API servers once its snapshot is on a node", () => {
     const world = healthy();
     const { assessment, steps, mustHoldWriters } = planEtcd(inputOf(world, rollBack(world)));
     expectWording(assessment.clusterState.summary);
-    expect([steps[0]?.kind, mustHoldWriters]).to.eql(["etcdStopWriters", true]);
+    expect([steps[0]?.kind, steps[1]?.kind, mustHoldWriters]).to.eql(["etcdDeliverSnapshot", "etcdStopWriters", true]);
   });
 
   it("leaves a healthy cluster alone if the restore does not name it", () => {

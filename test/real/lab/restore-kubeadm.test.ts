@@ -6,7 +6,8 @@ import { expect } from "chai";
 import { chooseCases } from "../../matrix";
 import { skip } from "../../skip";
 import { useS3 } from "../etcd/s3-server";
-import { declare } from "./etcd-project";
+import { hasPulumi } from "./bosh-project";
+import { declare, extendEtcd } from "./etcd-project";
 import { initAgain } from "./kubeadm-cluster";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
@@ -95,6 +96,27 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
         expect(expectExit(await restore(), 3)).to.contain("--files-only");
         expect(expectExit(await restore("--files-only"), 0)).to.contain("sa.key");
         expect(await state()).to.equal(before);
+      });
+
+    if (nodes === 1)
+      it("runs a declared restore of a backup's ID under the Pulumi CLI", async function () {
+        if (!hasPulumi) skip(this, "the Pulumi CLI is not installed");
+        const host = lab.hosts[0] ?? expect.fail("the lab has no host");
+        const pulumi = async (...args: readonly string[]) => expectExit(await project.startPulumi(args).ended, 0);
+        const { details } = JSON.parse(await project.succeed("backup", "create", "-s", project.stack, "--json"));
+        const key = fs.readFileSync(identity, "utf8").trim();
+        await reinstall(host);
+        await pulumi("config", "set", "--secret", "quorate:backupKey", key);
+        extendEtcd(project, { restore: { name: "by-id", source: { kind: "backup", id: details.backup.id } } });
+        const output = await pulumi("up", "--yes");
+        await lab.waitHealthy();
+        expect(await lab.kubectl("get secrets -n shop -o name")).to.contain("secret/login");
+        const state = await pulumi("stack", "export", "--stack", project.stack);
+        expect(`${output}${state}`).not.to.contain(key);
+        await pulumi("preview", "--refresh", "--expect-no-changes");
+        extendEtcd(project, { restore: undefined });
+        await pulumi("up", "--yes");
+        await project.succeed("backup", "create", "-s", project.stack);
       });
 
     if (nodes === 1)

@@ -1,18 +1,11 @@
 // Two operators with separate homes work on one etcd under systemd, while a client writes to it.
 
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { expect } from "chai";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { Newcomer } from "./newcomer";
+import { signalAt, signalTree, startWriter } from "./operators";
 import { expectExit } from "./project";
-
-/** A laptop's sleep also stops the provider and ssh, which are processes of their own. */
-function signalTree(pid: number, signal: NodeJS.Signals): void {
-  process.kill(pid, signal);
-  for (const child of spawnSync("pgrep", ["-P", String(pid)], { encoding: "utf8" }).stdout.match(/\d+/g) ?? [])
-    signalTree(Number(child), signal);
-}
 
 describe("a rollback beside a writer", function () {
   this.timeout(8 * 60_000);
@@ -25,25 +18,7 @@ describe("a rollback beside a writer", function () {
   const inProject = (command: string) => `cd site && export PULUMI_CONFIG_PASSPHRASE=x && ${command}`;
   const keys = async () => (await lab.etcdctl("get w/ --prefix --keys-only", lab.hosts[0])).split(/\s+/);
 
-  /** Writes until `stop`, which returns the acknowledged keys. */
-  function startWriter(name: string) {
-    const written: string[] = [];
-    let isOn = true;
-    const writing = (async () => {
-      for (let count = 0; isOn; count += 1) {
-        const key = `w/${name}-${count}`;
-        await lab.etcdctl(`put ${key} x`, lab.hosts[count % 3]).then(
-          () => written.push(key),
-          () => undefined,
-        );
-      }
-    })();
-    return async () => {
-      isOn = false;
-      await writing;
-      return written;
-    };
-  }
+  const write = (name: string) => startWriter(name, (key, count) => lab.etcdctl(`put ${key} x`, lab.hosts[count % 3]));
 
   before(async function () {
     this.timeout(openTimeoutMs);
@@ -60,7 +35,7 @@ describe("a rollback beside a writer", function () {
   });
 
   it("prints a way back that loses no write from before it", async () => {
-    const stop = startWriter("before");
+    const stop = write("before");
     const running = first.start(rollBack());
     await waitUntil(
       "the old data is archived",
@@ -83,24 +58,12 @@ describe("a rollback beside a writer", function () {
     await second.expect(0, `quorate init site ${nodes}`);
     await second.expect(0, inProject("quorate stack init prod && quorate up --yes"));
     const running = first.start(rollBack());
-    const stops = () =>
-      running
-        .output()
-        .split(/^Updating/m)[1]
-        ?.match(/^ +node\d: stop etcd/gm) ?? [];
-    await new Promise<void>((suspended) =>
-      running.child.stdout?.on("data", function suspend() {
-        if (stops().length < 2) return;
-        running.child.stdout?.off("data", suspend);
-        signalTree(running.child.pid, "SIGSTOP");
-        suspended();
-      }),
-    );
+    await signalAt(running, /stop etcd/, 2, "SIGSTOP");
     let written: readonly string[];
     try {
       await Promise.all(lab.hosts.map((host) => host.run("flock -w 110 /run/quorate/node.lock true")));
       await second.expect(0, inProject("quorate up --yes"));
-      const stop = startWriter("after");
+      const stop = write("after");
       await waitUntil("a new write", async () => (await keys()).includes("w/after-3"));
       written = await stop();
     } finally {

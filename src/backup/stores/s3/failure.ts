@@ -1,7 +1,9 @@
 // Classifies the failures of S3 requests, and turns them into errors with a next step.
 
+import { advice } from "../../../core/advice";
 import { hostUnreachableError, inputError, type RecoveryError } from "../../../core/errors";
 import { oneLine } from "../../../core/printable";
+import { fullStoreAdvice } from "../full";
 
 /** An error response. `s3Code` is empty if the body is not S3's XML. */
 export class S3Refusal extends Error {
@@ -64,7 +66,7 @@ export function s3Error(location: string, action: string, cause: unknown): Recov
     if (isFull(cause))
       return inputError(`the backup store ${location} is full: ${reason}`, {
         cause,
-        hint: "free space or raise the bucket's quota, then run the command again; existing backups are unchanged",
+        hint: advice`raise the bucket's quota, ${fullStoreAdvice}`,
       });
     const options = { cause, hint: hintFor(cause) };
     return isTemporary(cause) ? hostUnreachableError("connect", message, options) : inputError(message, options);

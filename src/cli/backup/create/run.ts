@@ -2,7 +2,7 @@
 
 import { keylessCaNotes } from "../../../backup/create/etcd-ca-keys";
 import { realEtcdOf } from "../../../backup/create/live-snapshot";
-import { type CreatedBackup, createBackup } from "../../../backup/create/policy-backup";
+import { type CreatedBackup, createBackup, pruneFirst } from "../../../backup/create/policy-backup";
 import { isComplete } from "../../../backup/policy-record";
 import { openStore } from "../../../backup/repository/open-store";
 import { advice, quorate } from "../../../core/advice";
@@ -31,7 +31,8 @@ import { storedSizeText } from "../stored-size";
 
 const command = "backup create";
 
-type CreateOptions = SiteOptions & AcceptOptions & { readonly acceptOlder?: boolean; readonly json?: boolean };
+type CreateOptions = SiteOptions &
+  AcceptOptions & { readonly acceptOlder?: boolean; readonly pruneFirst?: boolean; readonly json?: boolean };
 
 /** Takes a backup. Returns the exit code. */
 export async function create(context: CommandContext, options: CreateOptions): Promise<number> {
@@ -65,9 +66,16 @@ async function attempt(
   try {
     const onProgress = options.json === true ? undefined : notify;
     const past = { recorded: recordedPoint(site), consents };
-    created = await withGrowingHeap(() =>
-      createBackup({ controlPlane, policy, nodes, store, clock, onProgress, signal, ...past }),
-    );
+    const request = { controlPlane, policy, nodes, store, clock, onProgress, signal, ...past };
+    const { removed = [], skipped } = options.pruneFirst === true ? await pruneFirst(request) : {};
+    if (options.pruneFirst === true)
+      notify(
+        skipped === undefined
+          ? `removed ${countText(removed.length, "expired backup")}`
+          : `removed nothing: ${skipped}`,
+      );
+    const stored = await withGrowingHeap(() => createBackup(request));
+    created = { ...stored, pruned: [...removed, ...stored.pruned] };
   } catch (thrown) {
     const error = withFittingHint(context, thrown);
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;

@@ -11,6 +11,7 @@ import { holdLaterStages } from "../changes/rollout";
 import { holdRisks } from "../gate";
 import { holdNodeRisks } from "../gate/node";
 import { holdDataChanges, type RestoreFacts } from "../restore/propose";
+import { holdEndedRestore } from "../restore/record";
 import { holdUnapproved } from "../scope/agreed-plan";
 import { holdIgnored } from "../scope/leave-alone";
 import { holdOtherNodes } from "../scope/limit";
@@ -56,8 +57,8 @@ export const applyCauseRules = planStage<void>([holdDefeated]);
 /** Declared changes that are refused or belong to a later stage of a rollout. */
 export const applyChangeRules = planStage([holdRefusedPods, holdLaterStages]);
 
-/** A restore of files alone. */
-export const applyRestoreRules = planStage<RestoreFacts>([holdDataChanges]);
+/** A restore that has ended, and a restore of files alone. */
+export const applyRestoreRules = planStage<RestoreFacts>([holdEndedRestore, holdDataChanges]);
 
 /** Steps that this resource or this run is not allowed to run. */
 export const applyScopeRules = planStage<ScopeFacts>([holdUndeclared, holdIgnored, holdOtherNodes]);

@@ -27,6 +27,7 @@ import type { ControlPlaneDeclaration } from "../../declaration";
 import { isAboutServer, isWaitForServer, type Step } from "../../step";
 import { insertPauses } from "../boot/order";
 import { consentsOf } from "../consents";
+import { findRestoreRecord } from "../restore/unfinished";
 import { restoresApiServer } from "./harmless-steps";
 import { isRestartPending } from "./member-manifest";
 import { retiredPods, retirementOf } from "./retirement";
@@ -144,6 +145,7 @@ export function etcdInputOf(
         .map(({ node, host }) => [node, stepObstacles(valueIn(host))]),
     ),
     history: withDeclaredIdentity(etcd, history),
+    recordedRevision: findRestoreRecord(observations)?.revision,
     consents: consentsOf(controlPlane),
     probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,
     renewBeforeDays: controlPlane.certificates?.renewBeforeDays,

@@ -4,7 +4,7 @@
 import { actionsOf, advice, mapCommands } from "../../../core/advice";
 import type { Finding } from "../../../core/finding";
 import type { NextAction } from "../../../core/next-action";
-import { isAboutData, keyCodes } from "../../../core/next-step";
+import { isAboutData, keyCodes, unfinishedRestoreCode } from "../../../core/next-step";
 import { observedNode, valueIn } from "../../../nodes/observation";
 import { isSudoFailure, sudoNextStep } from "../../../nodes/sudo-failure";
 import type { Blocker, Plan } from "../../control-plane-plan";
@@ -44,11 +44,15 @@ export function reconcileRemedies(plan: Plan, facts: Facts): Plan {
   return { ...plan, blockers: ordered.map((blocker) => withRemedy(blocker, renewalRemedy(blocker, ordered))) };
 }
 
-/** Removes the next step of each finding that has to wait for one of the blockers. */
+/** Removes the next step of each finding that has to wait for one of the blockers, or for an unfinished restore, which comes first. */
 export function withoutSymptomRemedies(findings: readonly Finding[], blockers: readonly Blocker[]): readonly Finding[] {
   const lacksData = blockers.some(isAboutData);
-  return findings.map((finding) => {
+  const restore = findings.find(({ code, severity }) => code === unfinishedRestoreCode && severity === "fault");
+  const ordered = restore === undefined ? findings : [restore, ...findings.filter((finding) => finding !== restore)];
+  return ordered.map((finding) => {
     const { nextStep: _nextStep, nextActions: _nextActions, ...symptom } = finding;
+    // The restore has stopped etcd and the API servers on purpose.
+    if (restore !== undefined && finding !== restore && finding.about !== "host") return symptom;
     const { kind, where } = finding;
     const needsRenewal = certificateSymptoms.includes(kind) || generalSymptoms.includes(kind);
     const waitsForKeys = needsRenewal && findRenewalObstacle(where, blockers) !== undefined;

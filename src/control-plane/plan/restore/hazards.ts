@@ -3,6 +3,7 @@
 import { majorityOf } from "../../../core/majority";
 import { includesUrl } from "../../../core/url";
 import type { EtcdRestore } from "../../../etcd/declaration";
+import { openedRestore } from "../../../etcd/declaration";
 import { describeVoter, findMembership, isRetiredVoter, undeclaredVoters } from "../../../etcd/plan/assess/voters";
 import { findDiscards, restoreConsents, withAcceptedRollBack } from "../../../etcd/plan/restore/discarded-data";
 import { memberGoneRisk } from "../../../etcd/plan/restore/member-risks";
@@ -16,7 +17,7 @@ import { hasRestoredData, membersInput, plansRestore, type RestoreInput } from "
 /** A restore is one change, so each hazard applies to all steps of its plan. */
 export function restoreHazards(plan: Plan, { restore: given, consents }: PassFacts): FindHazards {
   const input = given && given.request !== "files" && plansRestore(plan) ? membersInput(given, consents) : undefined;
-  const restore = input?.etcd.restore;
+  const restore = input && openedRestore(input.etcd);
   if (!given || !input || !restore || hasRestoredData(input.etcd, input.views)) return () => [];
   const found = [
     ...discardedData(input, restore),

@@ -6,6 +6,7 @@ import { nameRisk } from "../../../core/consent/risk";
 import { type EtcdNodeView, observedViews } from "../../../etcd/assessment";
 import { restoredClusterIds } from "../../../etcd/cluster-id";
 import type { EtcdDeclaration, EtcdRestore } from "../../../etcd/declaration";
+import { openedRestore } from "../../../etcd/declaration";
 import { answered } from "../../../etcd/observation";
 import { isEmptyStore } from "../../../etcd/plan/adopt";
 import { heldClusters } from "../../../etcd/plan/assess/cluster-identity";
@@ -83,7 +84,7 @@ export function membersInput(
 
 export function notNeededBlocker(why: string, input: RestoreInput, consents: Consents): Blocker {
   const members = membersInput(input, consents);
-  const restore = members?.etcd.restore;
+  const restore = members && openedRestore(members.etcd);
   const same = { kind: "restore", source: { kind: "same" } } as const;
   const ways = [advice`run ${commandFor({ kind: "up" })} to repair the cluster without losing data`];
   if (input.history.backupFiles?.nodes.some(({ missing }) => missing.length > 0))

@@ -15,6 +15,7 @@ import {
 } from "../../assessment";
 import { restoreFileName } from "../../cluster-id";
 import type { EtcdDeclaration, EtcdRestore } from "../../declaration";
+import { openedRestore } from "../../declaration";
 import { isSameId } from "../../member-id";
 import { answered, clusterHeldBy } from "../../observation";
 import { isBlank } from "../../planning";
@@ -128,9 +129,10 @@ function judgeRestored(context: QuorumContext, quorum: EtcdQuorum): QuorumResult
  * Each revision comes with the text for the error message.
  */
 function restoredMinimumRevisions(
-  { etcd: { restore }, views, history }: QuorumContext,
+  { etcd: declared, views, history }: QuorumContext,
   isRecorded: boolean,
 ): readonly (readonly [number, string])[] {
+  const restore = openedRestore(declared);
   const files = views.flatMap(({ node, etcd }) =>
     (answered(etcd.snapshots)?.files ?? []).filter(
       ({ path, sha256, isVerified }) =>

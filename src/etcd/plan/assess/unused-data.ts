@@ -39,6 +39,13 @@ export function findUnusedData(views: readonly ObservedView[], recordedId: strin
   return found.sort((a, b) => Number(b.isOwn) - Number(a.isOwn) || b.writtenAtSeconds - a.writtenAtSeconds);
 }
 
+/** Returns the data that Quorate has archived, newest first. */
+export function findArchives(views: readonly ObservedView[]): readonly UnusedData[] {
+  return views
+    .flatMap(({ node, etcd }) => (etcd.data.archives ?? []).map((archive) => ({ node, ...archive, isOwn: true })))
+    .sort((a, b) => b.writtenAtSeconds - a.writtenAtSeconds);
+}
+
 export function unusedDataOf({ input }: Planning): readonly UnusedData[] {
   return findUnusedData(observedViews(input.views), input.history.lastClusterId);
 }

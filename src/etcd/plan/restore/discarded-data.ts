@@ -5,6 +5,7 @@ import { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
 import { confirmedBackups, observedViews } from "../../assessment";
 import type { EtcdRestore } from "../../declaration";
+import { openedRestore } from "../../declaration";
 import { clusterHeldBy, revisionHeldBy } from "../../observation";
 import { type EtcdPlanInput, versionOn } from "../../planning";
 import { isRetired } from "../../retired";
@@ -69,7 +70,7 @@ export function replacedData(input: EtcdPlanInput, restore: EtcdRestore): readon
 /** Turns a restore whose risks are accepted by ID into a rollback, so that the replaced members are not counted or started again. */
 export function withAcceptedRollBack(input: EtcdPlanInput): EtcdPlanInput {
   const { etcd, consents } = input;
-  const { restore } = etcd;
+  const restore = openedRestore(etcd);
   if (restore?.source.kind !== "snapshot" || consents === undefined) return input;
   const atRisk = replacedData(input, restore).filter(
     ({ worst, risk }) => worst.relation !== "contained" || risk.facts.hasQuorum || consents.names(risk),

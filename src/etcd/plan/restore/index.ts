@@ -54,10 +54,10 @@ export function restoreSteps(planning: Planning, goal: RestoreGoal): readonly Et
   const stops = stopAll(planning, goal);
   // If the survivor responds, save its snapshot and then stop it. Otherwise stop it and then copy its database file.
   const before = isReadFromFiles(planning, goal) ? stops.filter(({ node }) => node === restore.source.node) : [];
+  const [writers, store] = [stopAllWriters(planning), storeSource(planning, goal)];
   return [
-    ...stopAllWriters(planning),
-    ...before,
-    ...storeSource(planning, goal),
+    // Once a snapshot is on a node, any operator can finish the restore. So nothing is stopped until then.
+    ...(restore.source.kind === "snapshot" ? [...store, ...writers] : [...writers, ...before, ...store]),
     ...stops.filter((step) => !before.includes(step)),
     ...archiveOthers(planning, goal),
     ...goal.nodes.flatMap((node) => restoreNode(planning, goal, node)),
@@ -173,9 +173,13 @@ function archiveOthers(planning: Planning, goal: RestoreGoal): readonly EtcdStep
 }
 
 /** Returns how far a snapshot is behind the revision that the lost cluster had reached. */
-function lagOf({ input }: Planning, { restore: { source } }: RestoreGoal): { readonly revisionsBehind?: number } {
-  if (source.kind !== "snapshot") return {};
-  const revisionsBehind = Math.max(input.history.lastRevision ?? 0, source.aboveRevision ?? 0) - source.revision;
+function lagOf(planning: Planning, goal: RestoreGoal): { readonly revisionsBehind?: number } {
+  const { history, recordedRevision = 0 } = planning.input;
+  const { source } = goal.restore;
+  const revisionsBehind =
+    source.kind === "snapshot"
+      ? Math.max(history.lastRevision ?? 0, source.aboveRevision ?? 0, recordedRevision) - source.revision
+      : recordedRevision - (snapshotOn(planning, goal, source.node)?.revision ?? recordedRevision);
   return revisionsBehind > 0 ? { revisionsBehind } : {};
 }
 

@@ -91,7 +91,7 @@ export function adviseBringBack({ settings }: Planning, nodes: readonly string[]
   const retire = nodes.map((node): NextAction => ({ kind: "retire-node", node }));
   const subject = nodes.length === 1 ? "it is" : "they are";
   return {
-    text: advice`bring ${names} back first; if ${subject} permanently lost, run ${quorate("retire", ...nodes)}`,
+    text: advice`bring ${names} back first; if ${subject} permanently lost, ${inProject(advice`run ${quorate("retire", ...nodes)}`, `keep ${nodes.length === 1 ? "it" : "them"} off`)}`,
     actions: [...bringBack, ...retire],
   };
 }

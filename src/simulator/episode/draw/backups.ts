@@ -17,13 +17,13 @@ const overAnHour: EpisodeEvent = { kind: "time-passes", seconds: 3700 };
 const rotateCas: Events = [{ kind: "cas-rotated" }, up];
 const undeclaredKeys = ["/etc/kubernetes/pki/sa.key", "/etc/kubernetes/pki/sa.pub"] as const;
 
+function drawKill(prng: Prng, stepsMax: number): RestoreEvent["killed"] {
+  return { step: prng.integer(1, stepsMax), afterEffects: prng.integer(0, 2), script: prng.pick(["dies", "goes-on"]) };
+}
+
 /** A restore that is killed up to twice, and run again each time. */
 function drawRestore(prng: Prng, options: Omit<RestoreEvent, "kind"> = {}, stepsMax = 24): Events {
-  const killed = Array.from({ length: prng.pick([0, 1, 1, 2]) }, () => ({
-    step: prng.integer(1, stepsMax),
-    afterEffects: prng.integer(0, 2),
-    script: prng.pick(["dies", "goes-on"] as const),
-  }));
+  const killed = Array.from({ length: prng.pick([0, 1, 1, 2]) }, () => drawKill(prng, stepsMax));
   return [...killed.map((kill) => ({ ...options, killed: kill })), options].map((run) => ({ kind: "restore", ...run }));
 }
 
@@ -79,6 +79,14 @@ export const backupSituations: Readonly<Record<string, KubeadmSituation>> = {
     ...maybe(prng, [drawOrdinaryFault(prng, nodes), settles]),
     ...drawRestore(prng, { rollBack: true, files: prng.pick(["missing", "replace"]) }),
     ...maybe(prng, [{ kind: "recover" }, write(5), backup]),
+  ],
+  "handed-over": (prng, nodes) => [
+    backup,
+    write(20),
+    ...(prng.chance(1, 4) ? [{ kind: "restore", rollBack: true } as const, write(5), backup, write(5)] : []),
+    ...(prng.chance(1, 4) ? nodes.slice(1).flatMap(wipe) : []),
+    { kind: "restore", rollBack: true, killed: drawKill(prng, 24) },
+    { kind: "hand-over", way: prng.pick(["finish", "go-back"]), hasState: prng.chance(1, 2) },
   ],
   "restored-by-another-operator": (prng, nodes) => [
     backup,

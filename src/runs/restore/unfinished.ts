@@ -1,0 +1,88 @@
+// Finds the sources of `quorate restore --finish` and `--go-back`. Both are on the nodes, so any machine can run these commands.
+
+import { join } from "node:path";
+import { canRestartOldCluster, oldMembers } from "../../control-plane/plan/restore/resume";
+import { describeSource, findOpenRecord } from "../../control-plane/plan/restore/unfinished";
+import { advice, quorate } from "../../core/advice";
+import { inputError } from "../../core/errors";
+import { majorityOf } from "../../core/majority";
+import { observedViews } from "../../etcd/assessment";
+import { answered, mayRun, revisionHeldBy } from "../../etcd/observation";
+import { viewOf } from "../../etcd/plan/assess/views";
+import { resolveMember } from "../../etcd/settings";
+import type { NodeObservation } from "../../nodes/observation";
+import type { RestoreRecord } from "../../nodes/restore-record";
+import { snapshotOfCluster } from "./data-directory";
+import { refusal } from "./refusal";
+import type { RestoreRequest, RestoreSession } from "./session";
+
+/** The options that name a source, and how to describe it. */
+export type FoundSource = Pick<RestoreRequest, "survivor" | "snapshot" | "title">;
+
+/** @throws RecoveryError "blocked" if the nodes have no intact record of an unfinished restore. */
+export function requireOpenRecord(observations: readonly NodeObservation[]): RestoreRecord {
+  const record = findOpenRecord(observations);
+  if (record !== undefined) return record;
+  throw refusal("restore-none-unfinished", {
+    message: "no node that answers has an intact record of an unfinished restore",
+    nextStep: advice`run ${quorate("doctor")} to see what the cluster needs`,
+  });
+}
+
+/** Downloads the snapshot that the restore has put on a node. */
+export async function sourceToFinish(
+  { etcd, nodes, directory }: RestoreSession,
+  observations: readonly NodeObservation[],
+): Promise<FoundSource> {
+  const record = requireOpenRecord(observations);
+  const { source } = record;
+  if (source.kind === "survivor") return { survivor: source.node };
+  const snapshot = join(directory, "unfinished.db");
+  const problems: string[] = [];
+  for (const { node, etcd: seen } of observedViews(observations.map(viewOf))) {
+    const copy = answered(seen.snapshots)?.files.find(({ sha256 }) => sha256 === source.sha256);
+    const at = resolveMember(etcd, node);
+    if (copy === undefined || at === undefined) continue;
+    const { path, sha256 } = copy;
+    const step = { kind: "etcdCollectSnapshot", node, at, path, sha256, subject: path, reason: "" } as const;
+    const outcome = await nodes.collect(step, { path: snapshot });
+    if (outcome.kind === "done") return { snapshot, title: describeSource(record) };
+    problems.push(outcome.message);
+  }
+  throw inputError("could not get the snapshot of the unfinished restore from a node", {
+    problems,
+    hint: `name a source instead of --finish; ${record.operator} used ${describeSource(record)}`,
+  });
+}
+
+/** Returns undefined if enough members still have the old data, so that they only need a start. */
+export async function sourceToGoBack(
+  session: RestoreSession,
+  observations: readonly NodeObservation[],
+): Promise<FoundSource | undefined> {
+  const record = requireOpenRecord(observations);
+  const { replaced, members } = record;
+  if (replaced === undefined)
+    throw refusal("restore-source-damaged", {
+      message: "cannot go back: no member had usable data before the restore",
+      nextStep: advice`run ${quorate("restore", "--finish")}, or restore another source`,
+    });
+  const views = observedViews(observations.map(viewOf));
+  if (canRestartOldCluster(record, views)) return undefined;
+  // A restore stops every member before it moves any data.
+  const [running] = oldMembers(record, views)
+    .filter(({ etcd }) => mayRun(etcd))
+    .sort((a, b) => (revisionHeldBy(b.etcd) ?? 0) - (revisionHeldBy(a.etcd) ?? 0));
+  if (running !== undefined && (revisionHeldBy(running.etcd) ?? 0) >= replaced.revision)
+    return { survivor: running.node };
+  const { newest, unread } = await snapshotOfCluster(session, views, replaced.clusterId);
+  // guard: go-back-to-older-data
+  if (newest === undefined || newest.revision < replaced.revision)
+    throw refusal("restore-source-behind", {
+      message: `cannot go back: the old cluster had reached revision ${replaced.revision}, and ${newest === undefined ? "no intact data of it was found" : `${newest.directory} has ${newest.revision}`}`,
+      nextStep: advice`bring back every node, or run ${quorate("restore", "--finish")}; to restore older data anyway, name it with --data-dir`,
+    });
+  if (unread.length >= majorityOf(members.length))
+    session.print(`warning: no old data was read on ${unread.join(", ")}; writes that only they had received are lost`);
+  return { snapshot: newest.file, title: `the data from before the unfinished restore, in ${newest.directory}` };
+}
