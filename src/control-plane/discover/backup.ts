@@ -33,7 +33,11 @@ export function withManifestsOf(node: ObservedNode, other: ObservedNode | undefi
   const added = (valueIn(other?.manifests) ?? []).filter(
     ({ fileName, content }) => content.kind === "pod" && !own?.some((file) => file.fileName === fileName),
   );
-  return own === undefined ? node : { ...node, manifests: seen([...own, ...added]) };
+  if (own === undefined) return node;
+  const filled = { ...node, manifests: seen([...own, ...added]) };
+  // Without etcd's manifest, the search may have found a unit that is not in use.
+  const getsEtcd = mainEtcdPod(intendedPods(node)) === undefined && mainEtcdPod(intendedPods(filled)) !== undefined;
+  return getsEtcd ? { ...filled, ...knownFields({ etcdInstallation: other?.etcdInstallation }) } : filled;
 }
 
 /** A unit that has lost its environment file has no name and no URLs. */

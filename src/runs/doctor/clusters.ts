@@ -207,7 +207,7 @@ async function examineUndeclared(
     hasEtcd: etcd.kind !== "none",
     causes: withPlanAdvice(found, observations, livePlan),
     planned: { blockers, repair: isOfStack && found.some(isFault) ? seeRepairs : undefined },
-    remarks: [...events, ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd, observations))],
+    remarks: [...events, ...(areAllBare(observations) || isUnfinished ? [] : etcdNotAssessed(etcd, observations))],
     offers,
     declarable: !isUnfinished && needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,
     checkRecovery: () =>

@@ -9,7 +9,6 @@ import { withBackupFiles, withManifestsOf } from "../../control-plane/discover/b
 import { unlistedNodes } from "../../control-plane/discover/left-out";
 import { findLostPods } from "../../control-plane/discover/manifests";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
-import { skippingHash } from "../../control-plane/node-access";
 import { lockBlockers } from "../../control-plane/plan/machines/node-blockers";
 import { findOpenRecord } from "../../control-plane/plan/restore/unfinished";
 import { acceptRisks, advice, quorate } from "../../core/advice";
@@ -95,7 +94,7 @@ async function withUnfinishedRestore(nodes: ControlPlaneWithRoles, named: Discov
   const observer = nodeObserver(undefined, named.observations);
   const record = findOpenRecord(named.observations);
   if (record === undefined) return { seen: named, observe: observer };
-  const paused = await observer({ ...nodes, manifestDirectory: pausedDirectoryOf(nodes) }, skippingHash);
+  const paused = await observer({ ...nodes, manifestDirectory: pausedDirectoryOf(nodes) }, { withInstallation: true });
   const observe: Observe = async (controlPlane, wish) =>
     (await observer(controlPlane, wish)).map((node) =>
       node.kind === "observed" ? withManifestsOf(node, observedNode(paused, node.node)) : node,

@@ -20,7 +20,7 @@ import type { RestoreRequest, RestoreSession } from "./session";
 export type FoundSource = Pick<RestoreRequest, "survivor" | "snapshot" | "title">;
 
 /** @throws RecoveryError "blocked" if the nodes have no intact record of an unfinished restore. */
-export function requireOpenRecord(observations: readonly NodeObservation[]): RestoreRecord {
+function requireOpenRecord(observations: readonly NodeObservation[]): RestoreRecord {
   const record = findOpenRecord(observations);
   if (record !== undefined) return record;
   throw refusal("restore-none-unfinished", {

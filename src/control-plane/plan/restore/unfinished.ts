@@ -78,7 +78,7 @@ export function restoreFindings(
   // The lock's own refusal names a restore that is still running.
   const isRunning = observed.some(({ host }) => valueIn(host)?.lock !== undefined);
   if (record === undefined || isRunning || isOver(record)) return damaged;
-  const begun = `${record.operator} began to restore ${describeSource(record)} at ${toMinute(record.startedAtSeconds)} UTC`;
+  const begun = `at ${toMinute(record.startedAtSeconds)} UTC, ${record.operator} began to restore ${describeSource(record)}`;
   const details = { about: "etcd", code: unfinishedRestoreCode, variant: record.phase };
   if (record.phase === "preparing") {
     const cause = `${begun}, and stopped before it had changed etcd's data`;
