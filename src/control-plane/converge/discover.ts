@@ -18,6 +18,7 @@ import type { KnownCluster } from "../discover/members";
 import { type ControlPlaneWithRoles, discoverRoles } from "../discover/roles";
 import { discoverServices, servicesToProbe } from "../discover/services";
 import type { ObserveOptions } from "../node-access";
+import { findOpenRecord, isCurrent, recordedMembers } from "../plan/restore/unfinished";
 import { isLeaderless } from "./api-checks";
 
 /** A control plane as discovered from its nodes, without the manifests. */
@@ -39,11 +40,13 @@ export async function discoverControlPlane(
   nodes: ControlPlaneWithRoles,
   observe: (controlPlane: ControlPlaneDeclaration, wish?: ObserveOptions) => Promise<readonly NodeObservation[]>,
   wish?: ObserveOptions,
-  known?: KnownCluster,
+  given?: KnownCluster,
 ): Promise<DiscoveredControlPlane> {
   const [{ services = {} } = {}] = Object.values(nodes.nodes);
   const first = await observe(withServices(nodes, servicesToProbe(services)), { ...wish, withInstallation: true });
   let observations = first;
+  const record = findOpenRecord(first);
+  const known = record && isCurrent(record, first) ? { members: recordedMembers(record), ...given } : given;
   const isGiven = Object.keys(services).length > 0;
   const roles = discoverRoles(nodes, first);
   // A restore stops the API server's unit, and starts it again only if it is declared.

@@ -139,7 +139,7 @@ function holdRepeatedJoin(step: Step, { joiners, observations, plan }: RunFacts)
 // guard: hold-repeated-step
 function holdRepeatedStep(step: Step, { applied }: RunFacts): RunHold | undefined {
   if (isWait(step)) return undefined;
-  const since = applied.findLastIndex((earlier) => earlier.node === step.node && isReasonToRepeat(earlier, step)) + 1;
+  const since = applied.findLastIndex((earlier) => isReasonToRepeat(earlier, step)) + 1;
   const isSame = (earlier: Step) =>
     stepKey(earlier) === stepKey(step) &&
     isTakeBack(earlier) === isTakeBack(step) &&
@@ -159,8 +159,11 @@ function contentOf(step: Step): JsonValue {
   return step.kind === "writeFile" && step.source.kind === "text" ? step.source.text : null;
 }
 
-/** Checks whether `step` may be needed again to load what `earlier` changed on its node. */
+/** Checks whether `step` may be needed again to load what `earlier` changed. */
 function isReasonToRepeat(earlier: ChangeStep, step: Step): boolean {
+  // A pod that was restarted for a backup's files has then cached the old cluster's objects.
+  if (step.kind === "restartPod" && earlier.kind === "etcdRestoreSnapshot") return true;
+  if (earlier.node !== step.node) return false;
   if (isFileLoad(step) || step.kind === "startService" || step.kind === "settleFiles") return isFileChange(earlier);
   return step.kind === "restartService" && earlier.kind !== "restartService";
 }

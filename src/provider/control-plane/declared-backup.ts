@@ -10,7 +10,8 @@ import { fetchArchives, sourceBackup } from "../../backup/restore/source-backup"
 import { keyIdsIn } from "../../certificates/key-material";
 import { isCaCertificatePath } from "../../certificates/rules";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { inputError } from "../../core/errors";
+import { advice, inProgram, quorate } from "../../core/advice";
+import { inputError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import type { BackupSource } from "../../etcd/backup-source";
 import type { EtcdRestore } from "../../etcd/declaration";
@@ -47,7 +48,11 @@ async function open(controlPlane: ControlPlaneDeclaration, source: BackupSource)
   const secrets = { identities, passphrase };
   const places = placesOf(controlPlane, env);
   const request: DataRequest = at === undefined ? { kind: "backup", id } : { kind: "time", atMs: Date.parse(at) };
-  const data = await openData(request, { secrets, places: async () => places });
+  const data = await openData(request, { secrets, places: async () => places }).catch((error) => {
+    if (!isRecoveryError(error) || !/--identity|--passphrase-file/.test(String(error.hint))) throw error;
+    const hint = advice`set the backup's key or passphrase ${inProgram("in etcd.restore.source", advice`with ${quorate("config", "set", "--secret", "quorate:backupKey")}`)}`;
+    throw inputError(error.message, { hint });
+  });
   const directory = scratchDirectory();
   try {
     const { origin } = data;

@@ -174,14 +174,7 @@ async function examineUndeclared(
   const discovered = await observeUndeclaredNodes(nodes, wish, sign);
   const { controlPlane, observations, etcd, events } = discovered;
   const undeclared = advice`this stack does not declare etcd; run ${quorate("preview")} to see the setting to add`;
-  const recorded = restoreFindings(observations, ({ members }) => {
-    const named = members.map(({ node }) => node).filter((node) => node in nodes.nodes);
-    return isWhole(
-      observations,
-      named.length > 0 ? named : Object.keys(controlPlane.etcd?.members ?? {}),
-      members.length,
-    );
-  });
+  const recorded = restoreFindings(observations, ({ members }) => isWhole(observations, members.length));
   const isUnfinished = hasFault(recorded);
   const withoutDead = isOfStack || isUnfinished ? [] : await offersWithoutDead(nodes, observations);
   const offers = isOfStack || isUnfinished || withoutDead.length > 0 ? withoutDead : findRestoreOffers(discovered);
@@ -220,7 +213,7 @@ async function examineUndeclared(
 function notAMember(node: string): Finding {
   return fault("etcd-not-a-member", node, "etcd is installed, but this node is not a member of the cluster", {
     about: "etcd",
-    nextStep: advice`if a restore was interrupted, run its command again; if the node should join, declare its member and run ${quorate("up")}; otherwise leave it out`,
+    nextStep: advice`if a restore is unfinished, run its command again; if the cluster has gone on without this node, stop its etcd and remove its data; to add it, declare its member and run ${quorate("up")}`,
   });
 }
 

@@ -10,10 +10,12 @@ import { unlistedNodes } from "../../control-plane/discover/left-out";
 import { findLostPods } from "../../control-plane/discover/manifests";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
 import { lockBlockers } from "../../control-plane/plan/machines/node-blockers";
-import { findOpenRecord } from "../../control-plane/plan/restore/unfinished";
-import { acceptRisks, advice, quorate } from "../../core/advice";
+import { findOpenRecord, recordedMembers } from "../../control-plane/plan/restore/unfinished";
+import { type Advice, acceptRisks, advice, quorate } from "../../core/advice";
+import { requireAccepted } from "../../core/consent/require";
 import { blockedError, hostUnreachableError, inputError, isRecoveryError } from "../../core/errors";
-import { bootstrapMemberId } from "../../etcd/cluster-id";
+import { peerUrlsOf } from "../../etcd/membership";
+import { memberGoneRisk } from "../../etcd/plan/restore/member-risks";
 import { pausedDirectoryOf } from "../../etcd/steps/manifests";
 import { observedNode } from "../../nodes/observation";
 import { refuseLeftOutMembers } from "../../project/capture/health";
@@ -44,15 +46,19 @@ export async function deriveControlPlane(
   const named = await discoverControlPlane(nodes, nodeObserver(), undefined, { mayLeaveOut: true });
   const dead = findDeadMachines(nodes, named.observations);
   if (dead.length > 0) {
+    const refuse = (accept: Advice) =>
+      hostUnreachableError("connect", `${dead.join(" and ")} did not answer, and etcd may still be running there`, {
+        hint: advice`bring them back; if they are gone for good, ${accept}, and ${beforePowerOn(dead)}`,
+      });
+    const members = dead.flatMap((node) => named.controlPlane.etcd?.members[node] ?? []);
+    const risks = members.map((member) => memberGoneRisk(peerUrlsOf(member)));
+    requireAccepted(sourceConsents(options), risks, refuse);
     const derived = await deriveControlPlane(context, options, withoutNodes(nodes, dead)).catch((error) => {
       if (!isRecoveryError(error) || error.risks === undefined) throw error;
-      const gone = advice`if they are gone for good, ${acceptRisks(error.risks.map(({ id }) => id))}`;
-      const hint = advice`bring them back; ${gone}, and ${beforePowerOn(dead)}`;
-      const message = `${dead.join(" and ")} did not answer, and etcd may still be running there`;
-      throw Object.assign(hostUnreachableError("connect", message, { hint }), { risks: error.risks });
+      throw Object.assign(refuse(acceptRisks(error.risks.map(({ id }) => id))), { risks: error.risks });
     });
     // Otherwise nobody has said that they are gone.
-    if (leftOutRisks(derived.seen).length > 0) return { ...derived, dead };
+    if (risks.length + leftOutRisks(derived.seen).length > 0) return { ...derived, dead };
   }
   const { seen, observe } = await withUnfinishedRestore(nodes, named);
   const isReachable = seen.observations.some(({ kind }) => kind === "observed");
@@ -99,11 +105,7 @@ async function withUnfinishedRestore(nodes: ControlPlaneWithRoles, named: Discov
     (await observer(controlPlane, wish)).map((node) =>
       node.kind === "observed" ? withManifestsOf(node, observedNode(paused, node.node)) : node,
     );
-  const members = record.members.map(({ name, peerUrl }) => ({
-    id: bootstrapMemberId(peerUrl, record.name),
-    name,
-    peerUrls: [peerUrl],
-  }));
+  const members = recordedMembers(record);
   return { seen: await discoverControlPlane(nodes, observe, undefined, { members, mayLeaveOut: true }), observe };
 }
 

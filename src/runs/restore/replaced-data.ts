@@ -59,6 +59,9 @@ export async function keepLastWrites(session: ObservedSession, restore: EtcdRest
     if (clusterId === undefined || (!isOld && session.options.goBack === true)) return { file: keptFile };
     const views = observedViews(observations.map(viewOf));
     const { newest, unread } = await snapshotOfCluster({ ...session, nodes }, views, clusterId);
+    // Another operator's command has gone back to this data.
+    if (!isOld && restore.source.kind === "snapshot" && newest?.revision === restore.source.revision)
+      return { file: keptFile };
     const seen = clusterId === replaced?.clusterId ? replaced.revision : 0;
     const isComplete = (newest?.revision ?? 0) >= seen && unread.length < majorityOf(members.length);
     return { file: keepReplacedData(session, restore, newest?.file), isComplete };

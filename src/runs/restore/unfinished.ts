@@ -51,7 +51,7 @@ export async function sourceToFinish(
   }
   throw inputError("could not get the snapshot of the unfinished restore from a node", {
     problems,
-    hint: `name a source instead of --finish; ${record.operator} used ${describeSource(record)}`,
+    hint: `bring back the node that has it, or name a source instead of --finish; ${record.operator} used ${describeSource(record)}`,
   });
 }
 
@@ -84,5 +84,5 @@ export async function sourceToGoBack(
     });
   if (unread.length >= majorityOf(members.length))
     session.print(`warning: no old data was read on ${unread.join(", ")}; writes that only they had received are lost`);
-  return { snapshot: newest.file, title: `the data from before the unfinished restore, in ${newest.directory}` };
+  return { snapshot: newest.file, title: `the old data in ${newest.directory}` };
 }

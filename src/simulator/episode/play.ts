@@ -180,7 +180,7 @@ class Player {
     this.judge.adoptRestored(this.site.world, site.world);
     [this.site, this.restore] = [site, command];
     this.story.push({ source: "operator", text: `second operator: ${JSON.stringify(command)}` });
-    this.judge.allowsRollback ||= command.rollBack === true;
+    this.judge.allowsRollback ||= command.rollBack === true || way === "go-back";
     await this.recover();
     if (this.isHealthy) this.judge.checkRevision(this.site.world, seen);
   }

@@ -89,10 +89,11 @@ describe("the record of a restore", () => {
   });
 
   it("repeats the consent to a rollback only for the data that it was given for", () => {
-    const [{ etcd: own }] = observe(lose("cp-1"));
+    const lost = ["cp-1", "cp-2"].flatMap(lose);
+    const [{ etcd: own }] = observe(lost);
     const { clusterId, revision } = answered(own.value.status);
     const advised = (seenRevision) =>
-      reported(plan(observe(lose("cp-1"), { replaced: { clusterId, revision: seenRevision } })))[0].nextStep;
+      reported(plan(observe(lost, { replaced: { clusterId, revision: seenRevision } })))[0].nextStep;
     expect(advised(revision)).to.contain("--finish --roll-back");
     expect(advised(revision - 1)).not.to.contain("--roll-back");
   });
@@ -101,6 +102,7 @@ describe("the record of a restore", () => {
     const planned = plan(observe([], {}));
     expect(reported(planned)).to.deep.equal([]);
     expect(planned.restoreRecord.record.phase).to.equal("ended");
+    expect(reported(plan(observe(lose("cp-2"), {})))).to.deep.equal([]);
   });
 
   it("stops a run whose restore another operator has ended [guard: go-on-with-ended-restore]", () => {

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import { expect } from "chai";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
 import { Newcomer } from "./newcomer";
-import { startWriter } from "./operators";
+import { signalAt, startWriter } from "./operators";
 
 describe("a restore without a project, beside dead machines", function () {
   this.timeout(8 * 60_000);
@@ -42,6 +42,19 @@ describe("a restore without a project, beside dead machines", function () {
     expect(output).to.contain("before you power one on").and.not.to.contain("PULUMI_");
     expect(await keys()).to.include.members(["w/first", ...written]);
     expect(await members()).to.equal(1);
+  });
+
+  it("goes on without the first node of an unfinished restore", async () => {
+    await onFirst("snapshot save /root/old.db");
+    fs.writeFileSync(user.at("old.db"), Buffer.from(await lab.hosts[0].run("base64 /root/old.db"), "base64"));
+    const restore = `quorate restore --snapshot old.db --yes ${nodes}`;
+    await signalAt(user.start(`${restore} --roll-back`), /start etcd/, 1, "SIGKILL");
+    await Promise.all(lab.hosts.map((host) => host.run("flock -w 150 /run/quorate/node.lock true")));
+    await lab.hosts[0].powerOff();
+    expect(await user.expect(4, `quorate doctor ${nodes}`)).not.to.contain("in sync");
+    const [accept] = /--accept member-gone-\w+/.exec(await user.expect(4, restore)) ?? expect.fail("no risk is named");
+    expect(await user.expect(0, `${restore} ${accept}`)).to.contain("before you power one on");
+    await lab.waitMembers(2, lab.hosts[1]);
   });
 
   for (const isNamed of [true, false])

@@ -58,9 +58,7 @@ describe("a broken cluster without a project, with etcd under systemd", function
     });
     killed.child.kill("SIGKILL");
     await killed.ended;
-    expect(await user.expect(0, `${command} --yes`))
-      .to.contain("unfinished restore")
-      .and.to.contain("Resuming the restore");
+    expect(await user.expect(0, `${command} --yes`)).to.contain("Resuming the restore");
     await expectState("survived");
 
     await user.expect(

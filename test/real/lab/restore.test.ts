@@ -185,10 +185,10 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
       const cancelled = project.start(words("--yes", "--roll-back"));
       cancelled.child.stdout?.on(
         "data",
-        () => /^Updating/m.test(cancelled.output()) && cancelled.child.kill("SIGKILL"),
+        () => /^Updating[\s\S]*: copy the/m.test(cancelled.output()) && cancelled.child.kill("SIGKILL"),
       );
       const saved = /is saved in (\S+)/.exec((await cancelled.ended).output)?.[1] ?? expect.fail(cancelled.output());
-      expect((await project.run("doctor", "-s", project.stack)).output).to.contain("Its source is backup ");
+      expect(await lab.hosts[0]?.run("cat /var/lib/quorate/archive/restore.json")).to.contain('"description":"backup ');
       // The kill may have come after the first members were stopped.
       await Promise.all(lab.hosts.map((member) => member.run("systemctl start etcd")));
       await waitUntil("the old cluster accepts a write", () => put("newer"));

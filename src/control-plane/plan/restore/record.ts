@@ -29,7 +29,7 @@ export function withRestoreRecord(plan: Plan, facts: PassFacts, operator = "an o
   const newest = findRestoreRecord(observations);
   const isForeign = newest !== undefined && isOfOtherEtcd(newest, controlPlane);
   const last = isForeign ? undefined : newest;
-  const isOver = isWhole(observations, Object.keys(etcd.members));
+  const isOver = isWhole(observations, Object.keys(etcd.members).length);
   const isDone = isOver && plan.steps.length === 0;
   const nowSeconds = timeOn(observations);
   const ignored = new IgnoredParts(controlPlane);
@@ -92,7 +92,7 @@ function describeRestore(
   const views = observedViews(observations.map(viewOf));
   const own = last?.name === name ? last : undefined;
   const isOpen = last !== undefined && last.phase !== "ended" && isCurrent(last, observations);
-  const open = own ?? (isOpen && !isWhole(observations, Object.keys(etcd.members)) ? last : undefined);
+  const open = own ?? (isOpen && !isWhole(observations, Object.keys(etcd.members).length) ? last : undefined);
   const isDelivered =
     source.kind === "survivor" ||
     views.some((view) => answered(view.etcd.snapshots)?.files.some(({ sha256 }) => sha256 === source.sha256));

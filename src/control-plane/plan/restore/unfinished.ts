@@ -1,17 +1,17 @@
 // Reads the nodes' records of the last restore, and reports a restore that has not finished.
 
 import { toMinute } from "../../../certificates/fault-text";
-import { advice, commandFor, quorate } from "../../../core/advice";
+import { advice, commandFor, inProject, quorate } from "../../../core/advice";
 import { type Finding, fault, note } from "../../../core/finding";
 import { unfinishedRestoreCode } from "../../../core/next-step";
 import { type ObservedView, observedViews } from "../../../etcd/assessment";
-import { bootstrapClusterId, restoreToken } from "../../../etcd/cluster-id";
-import { answered, clusterHeldBy, revisionHeldBy } from "../../../etcd/observation";
+import { bootstrapClusterId, bootstrapMemberId, restoreToken } from "../../../etcd/cluster-id";
+import { answered, clusterHeldBy, type EtcdObservation, revisionHeldBy } from "../../../etcd/observation";
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { RestoreRecord } from "../../../nodes/restore-record";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { oldMembers } from "./resume";
+import { canRestartOldCluster, oldMembers } from "./resume";
 
 /** After this time, the cluster may have been repaired by hand and have failed again for another reason. */
 const currentSeconds = 24 * 3600;
@@ -45,19 +45,23 @@ export function isOfOtherEtcd({ members }: RestoreRecord, { etcd }: ControlPlane
   return !Object.values(etcd?.members ?? {}).some((own) => members.some((other) => portOf(other) === portOf(own)));
 }
 
-/** Checks whether all these nodes vote in one cluster with at least that many voters, and run their API servers. */
-export function isWhole(
-  observations: readonly NodeObservation[],
-  nodes: readonly string[],
-  voters = nodes.length,
-): boolean {
-  const views = observedViews(observations.map(viewOf)).filter(({ node }) => nodes.includes(node));
-  const serves = ({ etcd }: ObservedView): boolean =>
-    etcd.read.kind === "seen" &&
+/**
+ * Checks whether one cluster serves with that many voters, and nothing is still stopped for a restore. A member that has failed since is
+ * an ordinary outage.
+ */
+export function isWhole(observations: readonly NodeObservation[], voters: number): boolean {
+  const members = observedViews(observations.map(viewOf)).map(({ etcd }) => etcd);
+  const serving = members.filter(({ read }) => read.kind === "seen");
+  const isComplete = (etcd: EtcdObservation): boolean =>
     (answered(etcd.members) ?? []).filter(({ isLearner }) => !isLearner).length >= voters &&
     etcd.writers.every(({ isRunning }) => isRunning);
-  const clusters = new Set(views.map(({ etcd }) => clusterHeldBy(etcd)));
-  return views.length === nodes.length && clusters.size === 1 && views.every(serves);
+  const isPaused = members.some(({ service }) => service.isPaused);
+  return new Set(serving.map(clusterHeldBy)).size === 1 && serving.every(isComplete) && !isPaused;
+}
+
+/** Returns the recorded members, for the discovery of a cluster that not all of them have joined. */
+export function recordedMembers({ name: token, members }: RestoreRecord) {
+  return members.map(({ name, peerUrl }) => ({ id: bootstrapMemberId(peerUrl, token), name, peerUrls: [peerUrl] }));
 }
 
 /** Returns the findings about the nodes' records. `isOver` says whether the cluster is whole. */
@@ -117,8 +121,8 @@ function waysOut(record: RestoreRecord, views: readonly ObservedView[], isRecent
   const isAgreed = isRecent && isRollBack && old.length > 0 && isUnchanged;
   const finish = commandFor({ kind: "restore", source: { kind: "finish" }, ...(isAgreed && { rollBack: true }) });
   if (replaced === undefined) return advice`to finish the restore, run ${finish}`;
-  const discards = phase === "joining" && isRecent;
-  const back = commandFor({ kind: "restore", source: { kind: "go-back" }, ...(discards && { rollBack: true }) });
-  const cost = phase === "joining" ? ", and discard the writes since" : "";
-  return advice`to finish the restore, run ${finish}; to go back to the data from before it${cost}, run ${back}`;
+  const back = commandFor({ kind: "restore", source: { kind: "go-back" } });
+  const cost = phase === "joining" ? ", which asks before it discards the writes since" : "";
+  const byUp = canRestartOldCluster(record, views) ? inProject(advice`; ${quorate("up")} goes back too`) : "";
+  return advice`to finish the restore, run ${finish}; to go back to the data from before it, run ${back}${cost}${byUp}`;
 }

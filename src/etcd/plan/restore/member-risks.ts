@@ -6,7 +6,7 @@ import type { EtcdDeclaration } from "../../declaration";
 
 export function memberGoneRisk(peerUrls: readonly string[], recordedCluster?: string): Risk {
   const [peerUrl = ""] = peerUrls.map(canonicalUrl).sort();
-  const summary = `restore without the member at ${peerUrl}, whose machine is gone for good`;
+  const summary = `restore without the member at ${peerUrl}, whose machine is gone for good and must not start with its data again`;
   return { kind: "member-gone", where: "", facts: { peerUrl, recordedCluster }, summary };
 }
 
