@@ -309,6 +309,16 @@ describe("converge", () => {
     expectWording(result.failures);
   });
 
+  it("restarts a pod again once etcd has been restored", async () => {
+    const restart = { kind: "restartPod", node: "cp-1", pod: "kube-scheduler", reason: "" };
+    const steps = [restart, { kind: "etcdRestoreSnapshot", node: "cp-0", subject: "night", at: {} }, restart];
+    const { result, attempts } = await run({
+      nodes: ["cp-0", "cp-1"],
+      plan: (applied) => planOf(steps.slice(applied.length, applied.length + 1)),
+    });
+    expect([attempts.length, result.failures]).to.deep.equal([3, []]);
+  });
+
   it("gives up after a bounded number of steps when the plan never ends", async () => {
     const { result, attempts } = await run({
       nodes: ["cp-0"],
