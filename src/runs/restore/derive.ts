@@ -45,7 +45,7 @@ export async function deriveControlPlane(
 ): Promise<Derivation> {
   const named = await discoverControlPlane(nodes, nodeObserver(), undefined, { mayLeaveOut: true });
   const dead = findDeadMachines(nodes, named.observations);
-  if (dead.length > 0) {
+  if (dead.length > 0 && options.filesOnly !== true) {
     const refuse = (accept: Advice) =>
       hostUnreachableError("connect", `${dead.join(" and ")} did not answer, and etcd may still be running there`, {
         hint: advice`bring them back; if they are gone for good, ${accept}, and ${beforePowerOn(dead)}`,

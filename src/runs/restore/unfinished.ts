@@ -3,13 +3,13 @@
 import { join } from "node:path";
 import { canRestartOldCluster, oldMembers } from "../../control-plane/plan/restore/resume";
 import { describeSource, findOpenRecord } from "../../control-plane/plan/restore/unfinished";
-import { advice, quorate } from "../../core/advice";
+import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { majorityOf } from "../../core/majority";
 import { observedViews } from "../../etcd/assessment";
 import { answered, mayRun, revisionHeldBy } from "../../etcd/observation";
 import { viewOf } from "../../etcd/plan/assess/views";
-import { resolveMember } from "../../etcd/settings";
+import { isListedAt, resolveMember } from "../../etcd/settings";
 import type { NodeObservation } from "../../nodes/observation";
 import type { RestoreRecord } from "../../nodes/restore-record";
 import { snapshotOfCluster } from "./data-directory";
@@ -36,7 +36,12 @@ export async function sourceToFinish(
 ): Promise<FoundSource> {
   const record = requireOpenRecord(observations);
   const { source } = record;
-  if (source.kind === "survivor") return { survivor: source.node };
+  if (source.kind === "survivor") {
+    // Another operator may have other names for the nodes.
+    const peerUrl = record.members.find(({ node }) => node === source.node)?.peerUrl ?? "";
+    const own = Object.entries(etcd.members).find(([, member]) => isListedAt([peerUrl], member));
+    return { survivor: own?.[0] ?? source.node };
+  }
   const snapshot = join(directory, "unfinished.db");
   const problems: string[] = [];
   for (const { node, etcd: seen } of observedViews(observations.map(viewOf))) {
@@ -62,6 +67,11 @@ export async function sourceToGoBack(
 ): Promise<FoundSource | undefined> {
   const record = requireOpenRecord(observations);
   const { replaced, members } = record;
+  // guard: go-back-with-declared-restore
+  if (session.etcd.restore?.name === record.name)
+    throw inputError("cannot go back while this restore is declared, because the next plan would continue it", {
+      hint: advice`remove ${bareKey("etcd.restore")} from ${declarationFile}, then run the same command again`,
+    });
   if (replaced === undefined)
     throw refusal("restore-source-damaged", {
       message: "cannot go back: no member had usable data before the restore",

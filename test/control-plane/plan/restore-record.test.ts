@@ -137,6 +137,11 @@ describe("the record of a restore", () => {
     expect(refusal).to.contain("the old cluster had reached revision 900");
   });
 
+  it("does not go back while the restore is declared [guard: go-back-with-declared-restore]", async () => {
+    const refusal = await sourceToGoBack({ etcd: restoring.controlPlane.etcd }, observe(allLost, {})).catch(String);
+    expect(refusal).to.contain("while this restore is declared");
+  });
+
   for (const way of ["finish", "go-back"])
     it(`lets a second operator without a state ${way.replace("-", " ")}`, async function () {
       this.timeout(60_000);

@@ -61,9 +61,9 @@ export function withRestoreRecord(plan: Plan, facts: PassFacts, operator = "an o
 
 /** Stops a restore that another operator has ended. The locks cannot show that if every node has rebooted since. */
 // guard: go-on-with-ended-restore
-export function holdEndedRestore({ steps }: Plan, { controlPlane, observations, restores }: RestoreFacts): Hold {
+export function holdEndedRestore(plan: Plan, { controlPlane, observations, restores }: RestoreFacts): Hold {
   const { name, phase } = findRestoreRecord(observations) ?? {};
-  if (!restores || phase !== "ended" || name !== controlPlane.etcd?.restore?.name) return noHold;
+  if (!restores || !plansRestore(plan) || phase !== "ended" || name !== controlPlane.etcd?.restore?.name) return noHold;
   const blocker: Blocker = {
     reason: "run-overtaken",
     where: "etcd",
@@ -71,7 +71,7 @@ export function holdEndedRestore({ steps }: Plan, { controlPlane, observations, 
     nextStep: advice`ask the other operators, and run ${quorate("doctor")}; a new restore needs a new name`,
     nextActions: [{ kind: "investigate" }],
   };
-  return { steps, blockers: [blocker] };
+  return { steps: plan.steps, blockers: [blocker] };
 }
 
 function isRestoring(plan: Plan, { controlPlane, observations, request }: RestoreInput, last?: RestoreRecord): boolean {

@@ -123,6 +123,8 @@ function waysOut(record: RestoreRecord, views: readonly ObservedView[], isRecent
   if (replaced === undefined) return advice`to finish the restore, run ${finish}`;
   const back = commandFor({ kind: "restore", source: { kind: "go-back" } });
   const cost = phase === "joining" ? ", which asks before it discards the writes since" : "";
-  const byUp = canRestartOldCluster(record, views) ? inProject(advice`; ${quorate("up")} goes back too`) : "";
+  const byUp = canRestartOldCluster(record, views)
+    ? inProject(advice`; without a declared restore, ${quorate("up")} goes back too`)
+    : "";
   return advice`to finish the restore, run ${finish}; to go back to the data from before it, run ${back}${cost}${byUp}`;
 }
