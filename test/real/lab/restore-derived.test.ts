@@ -98,7 +98,8 @@ describe("a broken cluster without a project, with etcd under systemd", function
     await expectState("saved");
 
     await put("newer");
-    const output = await user.expect(0, `${restore} --roll-back`);
+    const [again] = /--accept repeat-restore-\w+/.exec(await user.expect(3, `${restore} --roll-back`)) ?? [];
+    const output = await user.expect(0, `${restore} --roll-back ${again}`);
     await expectState("saved");
     const undo = /before the restore: (.*)/.exec(output)?.[1] ?? expect.fail(output);
     expectExit(await user.start(`${undo} --yes`).ended, 0);

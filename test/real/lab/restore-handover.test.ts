@@ -1,7 +1,10 @@
 // A rollback stops at each kind of step, while a client writes. A second operator with another home follows doctor.
 
 import * as fs from "node:fs";
+import * as path from "node:path";
 import { expect } from "chai";
+import { findStack } from "../../../src/engine/stack";
+import { pendingFileOf } from "../../../src/stack/pending-restore";
 import { chooseCases } from "../../matrix";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
 import { Newcomer } from "./newcomer";
@@ -151,6 +154,26 @@ describe("a restore that its operator cannot finish", function () {
     await second.expect(3, `quorate restore --finish ${nodes} --yes`);
     await second.expect(0, `quorate restore --snapshot old.db ${nodes} --yes`);
     await expectOneCluster(seen);
+  });
+
+  it("finishes a restore of which only the local record of release 0.3.0 exists", async () => {
+    await first.expect(0, `quorate init site ${nodes} && ${inProject}quorate stack init prod && quorate up --yes`);
+    const restore = `${inProject}quorate restore --snapshot ../old.db --roll-back --yes`;
+    const [, clusterId] =
+      /"lastClusterId": "(\w+)"/.exec(await first.expect(0, `${inProject}quorate stack export`)) ?? [];
+    await signalAt(first.start(restore), /start etcd/, 1, "SIGKILL");
+    await unlocked();
+    const { name, source } = JSON.parse(await lab.hosts[0].run(`cat ${record}`));
+    await onAll(`rm ${record}`);
+    const file = pendingFileOf(findStack({ cwd: first.at("site"), stack: "prod", env: { HOME: first.at("") } }));
+    fs.mkdirSync(path.dirname(file), { recursive: true });
+    fs.writeFileSync(
+      file,
+      JSON.stringify({ name, subject: `ControlPlane control-plane, snapshot ${source.sha256}, ${clusterId}` }),
+    );
+    expect(await first.expect(0, restore)).to.contain("Resuming the restore");
+    expect(fs.existsSync(file)).to.equal(false);
+    await expectOneCluster(0);
   });
 
   it("is no all-clear before the last member has joined, even without a record", async () => {
