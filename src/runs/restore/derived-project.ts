@@ -13,6 +13,7 @@ import { renderUserDocument } from "../../core/user-yaml";
 import { findStack } from "../../engine/stack";
 import { readConfigDocument, setConfigValue } from "../../engine/stack-config";
 import { stackFileOf } from "../../project/captured-files";
+import { linkPackages } from "../../project/links";
 import { openSecretValues, secretValuesKey } from "../../project/manifest-secrets";
 import { findCrypter, type PassphraseSource } from "../../project/node-files/secrets";
 import { writeProject } from "../../project/write-project";
@@ -71,6 +72,8 @@ export class DerivedProject {
           hint: `to resume it, run \`touch ${folder}\`; if the cluster has worked since, run \`mv ${folder} ${quoteWord(`${this.folder}.old`)}\`; then run the same command again`,
         },
       );
+    // The earlier release may have been installed elsewhere.
+    linkPackages(this.folder);
     fs.utimesSync(this.folder, new Date(nowMs), new Date(nowMs));
   }
 

@@ -160,7 +160,7 @@ describe("a restore that its operator cannot finish", function () {
     await first.expect(0, `quorate init site ${nodes} && ${inProject}quorate stack init prod && quorate up --yes`);
     const restore = `${inProject}quorate restore --snapshot ../old.db --roll-back --yes`;
     const [, clusterId] =
-      /"lastClusterId": "(\w+)"/.exec(await first.expect(0, `${inProject}quorate stack export`)) ?? [];
+      /"etcdLastCluster": "(\w+)"/.exec(await first.expect(0, `${inProject}quorate stack export`)) ?? [];
     await signalAt(first.start(restore), /start etcd/, 1, "SIGKILL");
     await unlocked();
     const { name, source } = JSON.parse(await lab.hosts[0].run(`cat ${record}`));
