@@ -224,7 +224,10 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
 
     it("restores a snapshot file with a backup's files, above the revision of a newer backup that is damaged", async () => {
       // A rollback raises the revision by more than a restore of the older file would.
-      for (const _ of [1, 2]) expectExit(await restore("--roll-back"), 0);
+      for (const _ of [1, 2]) {
+        await backUp();
+        expectExit(await restore("--roll-back"), 0);
+      }
       await backUp();
       const newest = await revision();
       const directory = path.join(project.folder, "store/snapshots", backupIds().at(-1) ?? "");
