@@ -3,7 +3,7 @@
 
 import { randomBytes } from "node:crypto";
 import { toMinute } from "../../certificates/fault-text";
-import { judgeRepetition } from "../../control-plane/plan/restore/resume";
+import { hasClusterOf } from "../../control-plane/plan/restore/recorded-data";
 import { findRestoreRecord } from "../../control-plane/plan/restore/unfinished";
 import { advice } from "../../core/advice";
 import { requireAccepted } from "../../core/consent/require";
@@ -39,12 +39,10 @@ export function nameRestore(
   }
   const { name } = record;
   const views = observedViews(observations.map(viewOf));
-  const repetition = judgeRepetition(record, etcd, views, lastClusterId);
-  if (repetition === "resume") return { name, isResumed: true };
+  if (record.phase !== "ended") return { name, isResumed: true };
   // A survivor's data has changed since.
-  if (repetition === "new" || source.kind === "survivor") return { name: fresh, isResumed: false };
+  if (!hasClusterOf(record, etcd, views) || source.kind === "survivor") return { name: fresh, isResumed: false };
   const alreadyDone = `${record.operator} has already restored this source, at ${toMinute(record.startedAtSeconds)} UTC`;
-  if (repetition === "record") return { name, isResumed: true, alreadyDone };
   const summary = "restore the same source again, and discard the writes since its last restore";
   // guard: repeat-restore
   if (options.rollBack === true && views.some((view) => view.etcd.read.kind === "seen"))

@@ -1,7 +1,7 @@
 // Finds the sources of `quorate restore --finish` and `--go-back`. Both are on the nodes, so any machine can run these commands.
 
 import { join } from "node:path";
-import { canRestartOldCluster, oldMembers } from "../../control-plane/plan/restore/resume";
+import { canRestartOldCluster, oldMembers } from "../../control-plane/plan/restore/recorded-data";
 import { describeSource, findOpenRecord } from "../../control-plane/plan/restore/unfinished";
 import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";

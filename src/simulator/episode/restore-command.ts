@@ -5,8 +5,8 @@ import type { BackupFiles, NodeFiles } from "../../control-plane/backup-files";
 import type { ConvergeEvent } from "../../control-plane/converge/round";
 import { planLive } from "../../control-plane/doctor/live-plan";
 import { noHistory } from "../../control-plane/plan/propose/etcd";
+import { canRestartOldCluster } from "../../control-plane/plan/restore/recorded-data";
 import { hasRestoredData, withRestore } from "../../control-plane/plan/restore/request";
-import { canRestartOldCluster, judgeRepetition } from "../../control-plane/plan/restore/resume";
 import { findRestoreRecord } from "../../control-plane/plan/restore/unfinished";
 import { actionsOf } from "../../core/advice";
 import type { RestoreAction, RestorePkiAction } from "../../core/next-action";
@@ -49,9 +49,7 @@ export function openRestore(site: Site, options: RestoreOptions, fresh: string):
   const backup = isOnNodes ? sourceOnNodes(site, options, last, observed) : world.backups?.[0];
   if (backup === undefined) return undefined;
   const isSame = last?.source.kind === "snapshot" && last.source.sha256 === backup.sha256;
-  const repetition =
-    isSame && declared.etcd ? judgeRepetition(last, declared.etcd, observed, site.recorded.lastClusterId) : "new";
-  const name = last !== undefined && (repetition === "resume" || repetition === "record") ? last.name : fresh;
+  const name = isSame && last.phase !== "ended" ? last.name : fresh;
   const { files: mode = isOnNodes ? "none" : "missing", filesOnly = false } = options;
   const { sha256, record } = backup;
   const snapshot = { file: `${storeDirectory}/${record.id}.db`, sha256, revision: record.revision };

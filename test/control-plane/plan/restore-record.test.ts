@@ -129,7 +129,7 @@ describe("the record of a restore", () => {
       return nameRestore({ site, etcd, options: { rollBack: true } }, source, observations);
     };
     expect(() => name(clusterId)).to.throw("ops@laptop has already restored this source");
-    expect(name("abc")).to.include({ name: "night", isResumed: true });
+    expect(() => name("abc")).to.throw("ops@laptop has already restored this source");
   });
 
   it("does not go back to less than the old cluster had [guard: go-back-to-older-data]", async () => {

@@ -11,7 +11,7 @@ import { viewOf } from "../../../etcd/plan/assess/views";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { RestoreRecord } from "../../../nodes/restore-record";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { canRestartOldCluster, oldMembers } from "./resume";
+import { canRestartOldCluster, oldMembers } from "./recorded-data";
 
 /** After this time, the cluster may have been repaired by hand and have failed again for another reason. */
 const currentSeconds = 24 * 3600;

@@ -1,4 +1,4 @@
-// Decides what a restore command does about the restore that the nodes record.
+// Finds the data of the recorded restore on the nodes, and the data from before it.
 
 import { majorityOf } from "../../../core/majority";
 import type { ObservedView } from "../../../etcd/assessment";
@@ -8,22 +8,9 @@ import { clusterHeldBy } from "../../../etcd/observation";
 import { hasUsableData } from "../../../etcd/plan/restore/held-data";
 import type { RestoreRecord } from "../../../nodes/restore-record";
 
-/**
- * What a restore of the recorded source means. "resume": the restore is unfinished. "record": it has ended, and only this stack's state
- * lacks its cluster. "repeat": the nodes have its cluster, which a new restore would replace. "new": they have not.
- */
-export type Repetition = "resume" | "record" | "repeat" | "new";
-
-export function judgeRepetition(
-  { name, phase }: RestoreRecord,
-  etcd: EtcdDeclaration,
-  views: readonly ObservedView[],
-  recordedClusterId: string | undefined,
-): Repetition {
-  if (phase !== "ended") return "resume";
-  const isRestored = (id: string | undefined): boolean => idsRestoredUnder(etcd, name).some((own) => own === id);
-  if (!views.some((view) => isRestored(clusterHeldBy(view.etcd)))) return "new";
-  return recordedClusterId === undefined || isRestored(recordedClusterId) ? "repeat" : "record";
+/** Checks whether a node has the data of the cluster that the recorded restore has created. */
+export function hasClusterOf({ name }: RestoreRecord, etcd: EtcdDeclaration, views: readonly ObservedView[]): boolean {
+  return views.some((view) => idsRestoredUnder(etcd, name).some((id) => id === clusterHeldBy(view.etcd)));
 }
 
 /** Returns the members that still have the data from before the restore in place. */
