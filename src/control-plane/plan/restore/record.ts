@@ -30,7 +30,9 @@ export function withRestoreRecord(plan: Plan, facts: PassFacts, operator = "an o
   const isForeign = newest !== undefined && isOfOtherEtcd(newest, controlPlane);
   const last = isForeign ? undefined : newest;
   const isOver = isWhole(observations, Object.keys(etcd.members).length);
-  const isDone = isOver && plan.steps.length === 0;
+  // A plan also has no steps if a node is unreachable, and the restore may go on once it is back.
+  const allVote = plan.etcd?.assessment.members.every(({ state }) => state === "voting") === true;
+  const isDone = isOver && allVote && plan.steps.length === 0;
   const nowSeconds = timeOn(observations);
   const ignored = new IgnoredParts(controlPlane);
   const write = (wanted: RestoreRecord | undefined): Plan => {
