@@ -185,7 +185,7 @@ async function examineUndeclared(
     isOfStack ? undeclared : restoring,
     history,
   );
-  // The discovered members are only those that have joined, so the plan cannot judge the record.
+  // Discovery may find only the members that have joined, so use `recorded` instead of the plan's findings about the restore.
   const others = causes.filter(({ kind }) => kind !== unfinishedRestoreCode && kind !== damagedRecordKind);
   const unlisted = isUnfinished ? [] : unlistedNodes(discovered).map(notAMember);
   const found = [...recorded, ...others, ...unlisted, ...findFileFaults(controlPlane, observations, causes)];

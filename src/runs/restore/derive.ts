@@ -57,7 +57,7 @@ export async function deriveControlPlane(
       if (!isRecoveryError(error) || error.risks === undefined) throw error;
       throw Object.assign(refuse(acceptRisks(error.risks.map(({ id }) => id))), { risks: error.risks });
     });
-    // Otherwise nobody has said that they are gone.
+    // Leave the dead machines out only if the operator has accepted the loss of their members.
     if (risks.length + leftOutRisks(derived.seen).length > 0) return { ...derived, dead };
   }
   const { seen, observe } = await withUnfinishedRestore(nodes, named);
