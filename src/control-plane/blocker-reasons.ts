@@ -40,7 +40,7 @@ export const controlPlaneReasons = {
     act: "Wait for that run or script to finish, which releases the lock. The message shows who holds the lock.",
   },
   "run-overtaken": {
-    meaning: "The run stopped, because another run has had a node's lock since its last step.",
+    meaning: "The run stopped, because someone else has worked on the cluster since its last step.",
     cause: "This machine was suspended or disconnected, and another operator may have repaired the cluster meanwhile.",
     act: "Ask the other operator, and run `quorate doctor`.",
     avoid: "Do not repeat a restore if the cluster works again: that would discard the writes since its repair.",

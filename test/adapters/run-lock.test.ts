@@ -108,9 +108,10 @@ for (const shell of ["dash", "bash"]) {
       expect(await second.lock()).to.include({ kind: "taken" });
     });
 
-    it("has a new turn only after another run has had it", async () => {
+    it("has a new turn only after another run has had it, also across a reboot", async () => {
       const turns = [];
-      for (const runId of ["a", "a", "b", "a", "a", "b", "a"]) {
+      for (const [index, runId] of ["a", "a", "b", "a", "a", "b", "a"].entries()) {
+        if (index > 3) rmSync(join(root, "locks"), { recursive: true });
         const link = open(runId);
         turns.push((await link.lock()).turn);
         await link.close();

@@ -150,7 +150,7 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
     { types: "quorate doctor --deployment", exitCode: 2, shows: /external-load-balancer: no external/ },
     { types: "quorate config set -s cf quorate:massRecovery" },
     { types: "quorate preview -s cf" },
-    { types: "quorate up -s cf", shows: /All 43 instances are in sync; repaired 16 instances\./ },
+    { types: "quorate up -s cf", shows: /All 43 instances are in sync; repaired 16 instances; BOSH does not report/ },
     { types: "quorate drill zone-outage-without-singletons --report drill.html", shows: /drill.html/ },
     { types: "quorate drill zone-outage-without-singletons --serve-director 25555", answers: [interruptOnceServed] },
   ],

@@ -201,10 +201,11 @@ export async function restoreFrom(
     });
   if (options.dataDir !== undefined && !isUnderWay && source.kind === "snapshot")
     cautions.push(...(await compareWithPeers(session, options.dataDir, source.keys)));
+  const isKnown = findOpenRecord(observations) ?? observedViews(session.views).find(({ etcd }) => hasUsableData(etcd));
+  const archived =
+    isKnown === undefined && source.kind === "snapshot" ? await archivedRevision(session, cautions) : undefined;
   if (cautions.length > 0) print(...cautions, "");
 
-  const isKnown = findOpenRecord(observations) ?? observedViews(session.views).find(({ etcd }) => hasUsableData(etcd));
-  const archived = isKnown === undefined && source.kind === "snapshot" ? await archivedRevision(session) : undefined;
   const knownRevisions = [stored, archived, cost.diff?.fromRevision].filter((revision) => revision !== undefined);
   const declared = declare(session, named.name, source, knownRevisions, files);
   if (source.kind === "snapshot" && !isUnderWay) requireSnapshotAccess(session, source.file);

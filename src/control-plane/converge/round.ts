@@ -27,6 +27,7 @@ import { Run } from "./run";
 import { RunLocks } from "./run-locks";
 import { Settling } from "./settling";
 import type { TransientWait } from "./transient-waits";
+import { UndoneStops } from "./undone-stops";
 import { withoutRepeatedWaits } from "./wait-events";
 
 export type { ConvergeEvent, ConvergeOptions, MakePlan } from "./options";
@@ -118,6 +119,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
   const checkApi = options.skipsApiChecks
     ? undefined
     : (seen: readonly NodeObservation[]) => withApiChecks(seen, nodes, (node) => run.retries.timeoutFor(node));
+  const stops = new UndoneStops();
   let lastOfEtcd: EndedStep | undefined;
   let first: Plan | undefined;
   const refused = new Set<string>();
@@ -137,6 +139,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
     onEvent({ kind: "step-ended", step, outcome, observations: seen });
     run.record(step, outcome);
     freshness.noteStep(step);
+    if (outcome.kind === "done") stops.noteStep(step);
     if (outcome.kind === "done" && step.kind === "etcdStartMember") await pauses.afterMemberStart(step.node, seen);
     if (outcome.kind === "done") await settling.after(step, from);
     if (isEtcdStep(step)) lastOfEtcd = { step, outcome };
@@ -156,6 +159,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
         checkApi,
       );
       if (run.applied.length === 0) first = made;
+      locks.overtaken ??= stops.check(made, seen);
       freshness.notePlan(made, seen);
       obstacles.notePlan(made, seen);
       onEvent({ kind: "planned", plan: made, observations: withoutRetired(controlPlane, seen) });

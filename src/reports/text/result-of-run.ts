@@ -72,6 +72,7 @@ export function resultOfRun({
   const outcome: RunOutcome = {
     ...outdated,
     noun: runs.flatMap(recordedObservations).some(({ of }) => of === "nodes") ? "node" : "instance",
+    hasInstances: runs.flatMap(recordedObservations).some(({ of }) => of === "instances"),
     isPreview: command === "preview",
     hasSucceeded: run.hasSucceeded,
     isCancelled: run.isCancelled,

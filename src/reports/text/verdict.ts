@@ -27,6 +27,8 @@ export interface RunOutcome
   extends Pick<RunResult, "nodes" | "skipped" | "findings" | "blockers" | "outdated" | "plan" | "steps"> {
   /** The word for a node in this run: "node" or "instance". */
   readonly noun: string;
+  /** True if a director was asked about its instances. */
+  readonly hasInstances?: boolean;
   readonly isPreview: boolean;
   readonly hasSucceeded: boolean;
   readonly isCancelled: boolean;
@@ -52,6 +54,9 @@ export interface RunOutcome
   readonly messages: RunResult["messages"];
 }
 
+/** Part of every verdict that finds no fault in instances which only their director was asked about. */
+export const agentsLimit = "BOSH does not report read-only disks or hung processes";
+
 /** Longer lists of names are shown as a count. */
 const namesShown = 4;
 
@@ -71,6 +76,7 @@ export function verdictOf(outcome: RunOutcome): Pick<RunResult, "verdict" | "exi
     ...unreachableClauses(outcome),
     ...refusalClauses(outcome),
     ...clusterClauses(outcome),
+    ...(outcome.hasInstances === true && isAllClear(exitCode) && isAllHealthy(outcome) ? [agentsLimit] : []),
     ...outdated,
   ].join("; ");
   return { verdict: sentence(text), exitCode };
@@ -126,6 +132,10 @@ function isUnobserved(part: ResultPart): boolean {
 
 function isHealthy({ health }: ResultPart): boolean {
   return health === "up";
+}
+
+function isAllHealthy({ nodes }: RunOutcome): boolean {
+  return nodes.length > 0 && nodes.every(isHealthy);
 }
 
 function isAllClear(exitCode: number): boolean {

@@ -12,7 +12,7 @@ import { isSudoFailure } from "../../nodes/sudo-failure";
 import { outdatedVerdict } from "../../reports/outdated";
 import { type ResultPart, type RunResult, runResult } from "../../reports/run-result";
 import { byDirectorOnly, unobservedNode } from "../../reports/text/machines";
-import { exitCodes, sentence, skippedClauses } from "../../reports/text/verdict";
+import { agentsLimit, exitCodes, sentence, skippedClauses } from "../../reports/text/verdict";
 
 /** A BOSH deployment as its director reports it. */
 export interface DeploymentDiagnosis {
@@ -30,8 +30,6 @@ export interface DeploymentDiagnosis {
   /** For a Cloud Foundry: the clause of the verdict about its availability rules. */
   readonly availability?: string;
 }
-
-const agentsLimit = "BOSH does not report read-only disks or hung processes";
 
 /** The result of comparing the nodes with the stack's current declaration. */
 export interface Comparison extends Pick<RunResult, "outdated"> {

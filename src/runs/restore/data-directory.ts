@@ -92,10 +92,14 @@ export async function snapshotOfCluster(session: RestoreSession, views: readonly
   return { newest, unread };
 }
 
-/** Returns the revision in the newest archive. Clients may have seen it, although no member has it any more. */
-export async function archivedRevision(session: ObservedSession): Promise<number | undefined> {
-  const [archive] = findArchives(observedViews(session.views));
-  return archive && readIfIntact(session, `${archive.node}:${archive.path}`, ({ revision }) => revision);
+/** Returns the revision in the newest intact archive. Clients may have seen it, although no member has it any more. */
+export async function archivedRevision(session: ObservedSession, warnings: string[]): Promise<number | undefined> {
+  for (const { node, path } of findArchives(observedViews(session.views))) {
+    const revision = await readIfIntact(session, `${node}:${path}`, (data) => data.revision);
+    if (revision !== undefined) return revision;
+    warnings.push(`Could not read the archive ${node}:${path}, so the restored cluster may reuse its revisions.`);
+  }
+  return undefined;
 }
 
 function uidOf({ etcd }: RestoreSession, data: KeySpace): string | undefined {

@@ -124,7 +124,9 @@ describe("a node whose address changed", () => {
       .reduce(injectFault, stopped);
     const { world: rebuilt } = await up({ world: lost, subject: restoring(move([]).subject) });
     const old = revisionIn(rebuilt);
-    const written: World = JSON.parse(JSON.stringify(rebuilt, (_, value) => (value === old ? old + 5000 : value)));
+    // Older releases leave no record of a restore. With one, the name is refused.
+    const edit = (key: string, value: unknown) => (key === "restore" ? undefined : value === old ? old + 5000 : value);
+    const written: World = JSON.parse(JSON.stringify(rebuilt, edit));
     const late = nodes.map(
       (node): Fault => ({ kind: "member-fault", node, fault: { kind: "etcd-starts-late", node } }),
     );

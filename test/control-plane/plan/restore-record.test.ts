@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { writeRestoreRecord } from "../../../src/control-plane/converge/restore-record";
+import { UndoneStops } from "../../../src/control-plane/converge/undone-stops";
 import { planOnce } from "../../../src/control-plane/plan/planner";
 import { noHistory } from "../../../src/control-plane/plan/propose/etcd";
 import { withRestore } from "../../../src/control-plane/plan/restore/request";
@@ -108,6 +109,22 @@ describe("the record of a restore", () => {
   it("stops a run whose restore another operator has ended [guard: go-on-with-ended-restore]", () => {
     const { steps, blockers } = plan(observe(allLost, { phase: "ended" }), restoring);
     expect([steps, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["run-overtaken"]]);
+  });
+
+  it("stops a rollback whose cluster was started again by hand [guard: restore-over-restarted-cluster]", () => {
+    const observations = observe();
+    const replacesClusters = [observations[0].etcd.value.status.value.clusterId];
+    const restore = { name: "night", source: { ...source, replacesClusters } };
+    const planned = plan(observations, { controlPlane: withRestore(controlPlane, restore), request: "data" });
+    const after = (...steps) => {
+      const stops = new UndoneStops();
+      for (const [kind, node] of steps) stops.noteStep({ kind, node });
+      return stops.check(planned, observations)?.reason;
+    };
+    const [one, two] = names.map((node) => ["etcdStopMember", node]);
+    expect([after(one, two), after(["etcdStopWriters", "cp-0"])]).to.deep.equal(["run-overtaken", "run-overtaken"]);
+    // A reboot starts a single member, and the cluster has served all the time.
+    expect([after(), after(one), after(one, two, ["etcdStartMember", "cp-1"])]).to.deep.equal(Array(3).fill(undefined));
   });
 
   it("is not trusted if it is damaged or has another version", () => {

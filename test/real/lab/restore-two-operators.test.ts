@@ -54,6 +54,21 @@ describe("a rollback beside a writer", function () {
     expect(await keys()).to.include.members(lost);
   });
 
+  it("stops if the cluster was repaired by hand while it was suspended", async () => {
+    const running = first.start(rollBack());
+    await signalAt(running, /stop etcd/, 3, "SIGSTOP");
+    try {
+      const start = "rm -rf /run/systemd/system/etcd.service.d && systemctl daemon-reload && systemctl start etcd";
+      await Promise.all(lab.hosts.map((host) => host.run(`flock /run/quorate/step.lock sh -c '${start}'`)));
+      await lab.waitHealthy();
+      await lab.etcdctl("put w/by-hand x", lab.hosts[0]);
+    } finally {
+      signalTree(running.child.pid, "SIGCONT");
+    }
+    expect(expectExit(await running.ended, 3)).to.contain("serves again");
+    expect(await keys()).to.include("w/by-hand");
+  });
+
   it("stops if it was suspended while the second operator repaired the cluster", async () => {
     await second.expect(0, `quorate init site ${nodes}`);
     await second.expect(0, inProject("quorate stack init prod && quorate up --yes"));
