@@ -17,6 +17,10 @@ export interface Layout {
   readonly workers: readonly string[];
   /** A host outside the inventory that runs haproxy. Without it, the workers run nginx-proxy. */
   readonly loadBalancer?: string;
+  /** If true, a host named `bastion` is the operator's only way to the others. */
+  readonly hasBastion?: boolean;
+  /** More variables for group_vars. */
+  readonly variables?: Readonly<Record<string, unknown>>;
 }
 
 /** Two control-plane hosts, an etcd-only host and a worker. */
@@ -32,6 +36,25 @@ export const balancedLayout: Layout = {
   etcd: ["node1", "node2", "node4"],
   workers: ["node4"],
   loadBalancer: "lb",
+};
+
+const masters = ["node1", "node2", "node3"];
+
+/** Three masters as in kubespray's sample, and a worker that needs an etcd certificate, behind a bastion. */
+export const sampleLayout: Layout = {
+  controlPlane: masters,
+  etcd: masters,
+  workers: ["node4"],
+  hasBastion: true,
+  variables: { cilium_deploy_additionally: true },
+};
+
+/** Three masters whose etcd members are static pods. */
+export const stackedLayout: Layout = {
+  controlPlane: masters,
+  etcd: masters,
+  workers: ["node4"],
+  variables: { etcd_deployment_type: "kubeadm", etcd_image_repo: "registry.k8s.io/etcd", etcd_image_tag: "3.5.21-0" },
 };
 
 const etcdDirectory = "etcd-v3.5.21-linux-amd64";
@@ -54,7 +77,7 @@ export async function openBlankHosts(layout: Layout) {
   const etcdArchive = await packEtcd(built.etcd.directory);
   const site = await openSite({
     slot: 50,
-    hostNames: [...inventoryHosts(layout), ...(layout.loadBalancer === undefined ? [] : [layout.loadBalancer])],
+    hostNames: [...inventoryHosts(layout), ...[layout.loadBalancer ?? []].flat(), ...(layout.hasBastion ? ["bastion"] : [])],
     trees: ["containerd-1", "kubespray"],
     programs: [
       ...["kubeadm", "kubelet", "kubectl"].map((name) => ({

@@ -55,7 +55,7 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
     const terminal = new Terminal(project.folder, { cwd: project.folder, env, timeoutMs: caseTimeoutMs });
     await terminal.type(`alias quorate=${join(packageRoot, "bin/quorate.js")}`);
     const paths = {
-      "inventory/prod/hosts.ini": `${lab.inventory} --extra-vars ${lab.extraVars}`,
+      "inventory/prod/hosts.ini": lab.inventory,
       "~/kubespray": lab.checkout,
     };
     await typePage(
@@ -93,10 +93,7 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
     runScript,
     typeFromPage,
     generate: (...args: readonly string[]) =>
-      project.succeed(
-        ...["inventory", "-i", lab.inventory, "--extra-vars", lab.extraVars],
-        ...["--kubespray-dir", lab.checkout, "-o", output, ...args],
-      ),
+      project.succeed("inventory", "-i", lab.inventory, "--kubespray-dir", lab.checkout, "-o", output, ...args),
     async recover(): Promise<string> {
       const { exitCode, printed, tail } = await runScript();
       expect(exitCode, tail).to.equal(0);

@@ -3,11 +3,11 @@
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
-import { stringify } from "yaml";
+import { parse, stringify } from "yaml";
 import { cacheEntry } from "../../lab/binaries";
 import { type LabHost, waitUntil } from "../../lab/lab";
 import { skipped } from "../../lab/requirements";
-import { runProcess } from "../../lab/run-process";
+import { outputOf, runProcess } from "../../lab/run-process";
 import { loadDisks, saveDisks } from "../../lab/saved-disks";
 import { kubesprayTools } from "../ansible";
 import { inventoryHosts, type Layout, openBlankHosts } from "./blank-hosts";
@@ -21,6 +21,7 @@ const skippedTags = [
   "external-cloud-controller",
   "external-provisioner",
   "ingress-controller",
+  "network",
   "policy-controller",
 ];
 
@@ -33,7 +34,8 @@ export async function openUpstreamLab(layout: Layout) {
   const { directory: checkout, tools } = kubespray;
   const directory = join(dirname(site.sshConfig), "operator");
   const inventory = join(directory, "site/hosts.ini");
-  const extraVars = join(directory, "site/extra-vars.yml");
+  const key = join(dirname(site.sshConfig), "site-key");
+  await outputOf("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "site", "-f", key]);
   const siteVars = readFileSync(join(__dirname, "site-vars.yml"), "utf8");
   const host = (name: string): LabHost => site.hosts.find((each) => each.name === name) ?? expect.fail(`no ${name}`);
   const [python = ""] = readdirSync(join(tools.home, "lib"));
@@ -55,32 +57,57 @@ export async function openUpstreamLab(layout: Layout) {
 
   /** Runs cluster.yml with the site's own inventory. */
   async function runClusterPlaybook(): Promise<void> {
-    const result = await run(tools.playbook, "-b", "-i", inventory, "-e", `@${extraVars}`, "cluster.yml");
+    const result = await run(tools.playbook, "-b", "-i", inventory, "cluster.yml");
     expect(result.exitCode, result.stdout.slice(-8000) + result.stderr).to.equal(0);
   }
 
-  /** Writes the operator's files as a fresh clone has them: without credentials and cached facts. */
+  /** Writes the operator's files as a fresh clone has them: shaped like kubespray's sample, without credentials and cached facts. */
   function writeSite(): void {
     rmSync(directory, { recursive: true, force: true });
+    const write = (name: string, text: string) => writeFileSync(join(directory, "site", name), text, { mode: 0o600 });
     cpSync(join(checkout, "inventory/sample/group_vars"), join(directory, "site/group_vars"), { recursive: true });
+    const listed = new Set<string>();
+    const entry = (name: string) =>
+      listed.has(name) || !listed.add(name) ? name : `${name} ansible_host=${host(name).address} ip=${host(name).address}`;
     const sections = {
-      all: inventoryHosts(layout).map((name) => `${name} ansible_host=${host(name).address} ip=${host(name).address}`),
-      kube_control_plane: layout.controlPlane,
-      etcd: layout.etcd,
-      kube_node: layout.workers,
-      "k8s_cluster:children": ["kube_control_plane", "kube_node"],
-      "all:vars": [
-        "ansible_user=root",
-        "ansible_python_interpreter=/usr/bin/python3",
-        `ansible_ssh_common_args=-F ${site.sshConfig}`,
-      ],
+      kube_control_plane: layout.controlPlane.map(entry),
+      ...(layout.etcd === layout.controlPlane
+        ? { "etcd:children": ["kube_control_plane"] }
+        : { etcd: layout.etcd.map(entry) }),
+      kube_node: layout.workers.map(entry),
+      ...(layout.hasBastion && { bastion: [`bastion ansible_host=${host("bastion").address} ansible_user=root`] }),
     };
     const lines = Object.entries(sections).flatMap(([name, entries]) => [`[${name}]`, ...entries, ""]);
-    writeFileSync(inventory, lines.join("\n"));
+    write("hosts.ini", lines.join("\n"));
+    write("id_site", readFileSync(key, "utf8"));
+    write("ssh_config", `UserKnownHostsFile ${site.knownHosts}\n`);
     const balancer = layout.loadBalancer && { address: host(layout.loadBalancer).address, port: 8443 };
-    writeFileSync(
-      extraVars,
-      siteVars + stringify({ etcd_binary_checksum: etcdChecksum, loadbalancer_apiserver: balancer }),
+    const { kube_encrypt_secret_data, ...variables } = {
+      ...parse(siteVars),
+      ...layout.variables,
+      etcd_binary_checksum: etcdChecksum,
+      loadbalancer_apiserver: balancer,
+    };
+    const connection = {
+      ansible_user: "root",
+      ansible_python_interpreter: "/usr/bin/python3",
+      ansible_ssh_private_key_file: "{{ inventory_dir }}/id_site",
+      ansible_ssh_extra_args: "-F {{ inventory_dir }}/ssh_config",
+    };
+    // The sample sets some of these for k8s_cluster, which an etcd-only host is not in.
+    write("group_vars/all/site.yml", stringify({ ...connection, ...variables }));
+    write("group_vars/k8s_cluster/site.yml", stringify({ ...variables, kube_encrypt_secret_data }));
+  }
+
+  /** Switches hosts on, and lets the site's key in. With a bastion, the others accept it only from there. */
+  async function boot(hosts: readonly LabHost[]): Promise<void> {
+    const publicKey = readFileSync(`${key}.pub`, "utf8").trim();
+    await Promise.all(
+      hosts.map(async (each) => {
+        await each.powerOn();
+        const from = layout.hasBastion && each.name !== "bastion" ? `from="${host("bastion").address}" ` : "";
+        await each.run(`echo '${from}${publicKey}' >>/root/.ssh/authorized_keys`);
+      }),
     );
   }
 
@@ -95,7 +122,11 @@ export async function openUpstreamLab(layout: Layout) {
   const release = readFileSync(join(checkout, "galaxy.yml"), "utf8");
   const disks = cacheEntry("kubespray", [release, JSON.stringify(layout), siteVars, site.subnet, etcdChecksum, month]);
 
+  const addresses = site.hosts.map(({ address }) => address).join();
+
   async function install(): Promise<void> {
+    await Promise.all(site.hosts.map(blankDisk));
+    await boot(site.hosts);
     await runClusterPlaybook();
     await Promise.all(site.hosts.map((each) => each.powerOff()));
     await saveDisks(site.hosts, "host", disks);
@@ -123,7 +154,6 @@ export async function openUpstreamLab(layout: Layout) {
     checkout,
     directory,
     inventory,
-    extraVars,
     environment,
     host,
     run,
@@ -144,6 +174,7 @@ export async function openUpstreamLab(layout: Layout) {
       ),
     /** Brings up the healthy cluster. With `isDataMounted`, /var/lib/etcd is a mount point. */
     async reset({ isDataMounted = false } = {}): Promise<void> {
+      if (site.hosts.map(({ address }) => address).join() !== addresses) await site.restore();
       writeSite();
       if (!existsSync(disks)) await install();
       writeSite();
@@ -151,13 +182,13 @@ export async function openUpstreamLab(layout: Layout) {
       await loadDisks(site.hosts, disks);
       for (const { diskDirectory } of isDataMounted ? layout.etcd.map(host) : [])
         renameSync(join(diskDirectory, "var/lib/etcd"), join(diskDirectory, "../mounts/var-lib-etcd"));
-      await Promise.all(site.hosts.map((each) => each.powerOn()));
+      await boot(site.hosts);
       await waitReady();
     },
     /** Reinstalls machines: they come back blank, with their addresses and host keys. */
     async reinstall(...names: readonly string[]): Promise<void> {
       await Promise.all(names.map((name) => blankDisk(host(name))));
-      await Promise.all(names.map((name) => host(name).powerOn()));
+      await boot(names.map(host));
     },
   };
 }
