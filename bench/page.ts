@@ -27,6 +27,8 @@ const descriptions: Readonly<Record<string, string>> = {
     "The same replacement with a small database. Both sides reach the masters through a TCP relay that adds 150 ms to each round trip. The links between the masters have no delay.",
   kubespray:
     "An etcd-only host of a cluster that kubespray set up has lost its data, and its member is replaced. The baseline downloads nothing, and its time leaves out Quorate's preflight and preparation.",
+  "snapshot-transfer":
+    "A kubespray recovery moves a snapshot with Ansible, as a user who needs sudo. The memory is the peak of the summed proportional set size, sampled ten times a second: of Ansible and its ssh processes on the controller, and of everything but etcd on the host.",
   outages:
     "Six outages of one adopted kubeadm node. The repair begins 5 s after the fault has taken effect. The time ends when the API server is ready and the scheduler answers. The twenty differences are tighter modes, whose revert `up` holds.",
   quorum:

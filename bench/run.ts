@@ -25,6 +25,7 @@ import { pod } from "./targets/pod";
 import { preview } from "./targets/preview";
 import { quorum } from "./targets/quorum";
 import { rehearsal } from "./targets/rehearsal";
+import { snapshotTransfer } from "./targets/snapshot-transfer";
 
 const benchmarks = {
   member,
@@ -33,6 +34,7 @@ const benchmarks = {
   quorum,
   outages: outagesOfNode,
   kubespray,
+  "snapshot-transfer": snapshotTransfer,
   pod,
   "node-cpu": nodeCpu,
   database,

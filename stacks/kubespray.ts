@@ -38,7 +38,7 @@ export const recoveryConfig = z.strictObject({
       }),
     )
     .optional()
-    .describe("Hosts that are replaced by new hosts with different names."),
+    .describe("Hosts that are replaced, with another name, another address or both."),
   snapshot: filePath.optional().describe("If quorum is lost: restore this snapshot."),
   sourceSurvivor: z.string().optional().describe("If quorum is lost: restore from the data of this surviving host."),
   backup: z
@@ -86,6 +86,12 @@ export const recoveryConfig = z.strictObject({
     .boolean()
     .optional()
     .describe("Run cluster.yml on all hosts (no `--limit`) after the recovery. Default: false."),
+  brokenGroups: z
+    .boolean()
+    .optional()
+    .describe(
+      "Write only an inventory with `[broken_etcd]` filled in, for kubespray's own procedure. Cannot be combined with `run`. Default: false.",
+    ),
   run: z
     .boolean()
     .optional()

@@ -94,6 +94,12 @@ export interface Inventory {
   readonly remarks: readonly string[];
 }
 
+export interface InventoryText {
+  readonly path: string;
+  readonly text: string;
+  readonly format: Inventory["format"];
+}
+
 /** A file in group_vars or host_vars. */
 export interface VariablesFile {
   readonly kind: "group" | "host";
@@ -120,6 +126,10 @@ export interface CopiedDirectory {
 /** An inventory with its variable files and related directories. */
 export interface Site {
   readonly inventory: Inventory;
+  /** The absolute paths of the inventory's sources. Default: its path. */
+  readonly sources?: readonly string[];
+  /** The files that the inventory was merged from, in order. Default: not known. */
+  readonly inventoryTexts?: readonly InventoryText[];
   /** In the order in which Ansible reads them. */
   readonly variablesFiles: readonly VariablesFile[];
   /** In the order in which they are passed. */

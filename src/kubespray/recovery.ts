@@ -1,4 +1,4 @@
-// The inputs and results of a kubespray recovery: cluster facts, the operator's request, the procedure, the preparation steps, and
+// The inputs and results of a kubespray recovery: cluster facts, the operator's request, the procedure, and
 // the results of the rule checks. If all rules pass, the result is a verification report (`Proof`). Otherwise it is a list of violations.
 // The rules are in src/kubespray/prove.
 
@@ -6,6 +6,7 @@ import { z } from "zod";
 import type { Advice } from "../core/advice";
 import type { EtcdClusterStateKind } from "../etcd/assessment";
 import type { SourcePosition } from "./inventory";
+import type { PreparationStep } from "./preparation-step";
 import type { violationCodes } from "./violation-codes";
 
 /** 64-bit integers are stored as strings in JSON, because JavaScript would round them. */
@@ -75,7 +76,7 @@ export function factsOf(facts: EtcdFacts | undefined, host: string): HostFacts |
   return facts?.hosts.find((entry) => entry.host === host);
 }
 
-/** A new host that replaces an old host under a different name. */
+/** A new host that replaces an old one. Its name, its address or both differ. */
 export interface HostReplacement {
   readonly oldHost: string;
   readonly newHost: string;
@@ -132,6 +133,10 @@ export interface RecoveryRequest {
    * its certificates. If undefined, the operator must restore the certificates.
    */
   readonly pkiBackup?: string | undefined;
+  /** Write only the inventory for kubespray's own procedure. Default: false. */
+  readonly withBrokenGroups?: boolean | undefined;
+  /** True if `inventoryAs` names another place, where the site's directory may not exist. Default: false. */
+  readonly isRelocated?: boolean | undefined;
   /** Run cluster.yml without `--limit` afterwards. */
   readonly withFollowUp: boolean;
   /** Absolute path of the ansible-playbook that recover.sh runs. Defaults to a PATH lookup. */
@@ -161,7 +166,11 @@ export type Procedure =
   /** With quorum: the broken members are removed, and their hosts rejoin. */
   | { readonly kind: "replace-members" }
   /** Without quorum: quorate restores one member, and the playbook adds the others. */
-  | { readonly kind: "restore-by-quorate"; readonly because: string };
+  | { readonly kind: "restore-by-quorate"; readonly because: string }
+  /** Without quorum, if kubeadm runs etcd: `quorate restore` rebuilds it on the survivors, and the other hosts join. */
+  | { readonly kind: "restore-then-join" }
+  /** kubespray's own role does everything, for the hosts in its broken groups. */
+  | { readonly kind: "broken-groups" };
 
 /** The stable code of a violation. */
 export type ViolationCode = keyof typeof violationCodes;
@@ -176,54 +185,6 @@ export interface Violation {
   /** The relevant line of the original inventory, if there is one. */
   readonly position?: SourcePosition | undefined;
 }
-
-/** A step that must run before kubespray's playbook, because the playbook omits it. */
-export type PreparationStep =
-  /** Save a snapshot and the certificates, and copy both to the controller. */
-  | { readonly kind: "preserve"; readonly host: string; readonly withSnapshot: boolean }
-  /** Stop etcd and move its data directory aside. `isOptional` means that the host may be permanently lost. */
-  | { readonly kind: "stopAndArchive"; readonly host: string; readonly isOptional: boolean }
-  /** Remove a member through a surviving host. The preflight finds it by the host's address, or else by its name. */
-  | {
-      readonly kind: "removeMember";
-      readonly via: string;
-      readonly memberName: string;
-      readonly memberId: string | undefined;
-    }
-  /**
-   * On the first etcd host, move aside the certificates of the hosts in `of`. This is not left to the playbook, because its `rm *NAME*`
-   * could match other files.
-   */
-  | { readonly kind: "deleteCertificates"; readonly on: string; readonly of: readonly string[] }
-  /** Ensure that the first etcd host has the etcd CA and its key. If missing, copy them from another host or from the backup. */
-  | {
-      readonly kind: "placeEtcdCa";
-      readonly on: string;
-      readonly from: readonly string[];
-      readonly backup: string | undefined;
-    }
-  /** Ensure that the first control-plane host has the cluster certificates. */
-  | { readonly kind: "placeKubernetesPki"; readonly on: string; readonly backup: string | undefined }
-  /** Gather the facts of the hosts that `--limit` leaves out. */
-  | { readonly kind: "cacheFacts"; readonly hosts: readonly string[] }
-  /** Install etcd's programs on a blank host. */
-  | { readonly kind: "installEtcd"; readonly on: string }
-  /** Restore the data into a new directory, before any member is stopped. */
-  | { readonly kind: "stageRestore"; readonly on: string }
-  /** Move kubeadm's files aside, so that kubespray runs kubeadm again. */
-  | { readonly kind: "resetControlPlane"; readonly hosts: readonly string[] }
-  /** Delete the Node of each of these hosts that must join again, and the Nodes of replaced hosts. */
-  | { readonly kind: "deleteNodes"; readonly hosts: readonly string[] }
-  /** On the surviving control-plane hosts, replace an endpoint that is a lost host's address. */
-  | { readonly kind: "repointEndpoint"; readonly hosts: readonly string[]; readonly withRestart: boolean }
-  /** Restore a single-member cluster from a snapshot or from the host's own data. */
-  | {
-      readonly kind: "restore";
-      readonly on: string;
-      readonly memberName: string;
-      /** Snapshot path on the controller. Defaults to a new snapshot of the host's member. */
-      readonly snapshot: string | undefined;
-    };
 
 /** A rule that passed, with its evidence. */
 export interface ProvenRule {
@@ -291,5 +252,7 @@ export type RecoveryResult =
       readonly files: readonly RenderedFile[];
       readonly proof: Proof;
       readonly command: string;
+      /** The `quorate restore` command that must run first, if there is one. */
+      readonly restoreCommand?: string;
     }
   | RefusedRecovery;

@@ -67,7 +67,7 @@ export const violationCodes = {
   "etcd-group-missing": {
     meaning: "The inventory has no hosts in the `etcd` group.",
     cause: "The wrong inventory was specified, or kubeadm manages etcd.",
-    act: "List the etcd hosts under `[etcd]`. If kubeadm manages etcd, use `quorate preview` instead.",
+    act: "List the etcd hosts under `[etcd]`. If kubeadm runs etcd, set `etcd_deployment_type: kubeadm`.",
   },
   "even-etcd-count": {
     meaning: "kubespray requires an odd number of etcd hosts.",
@@ -86,9 +86,9 @@ export const violationCodes = {
     act: "Move the hosts back to their original positions and leave `[broken_etcd]` empty. Pass the broken hosts with `--broken-etcd`.",
   },
   "kubeadm-etcd": {
-    meaning: "kubespray's recovery playbook skips etcd when kubeadm manages it.",
-    cause: "`etcd_deployment_type: kubeadm` is set.",
-    act: "Declare the control plane, then run `quorate preview` and `quorate up`.",
+    meaning: "kubeadm runs etcd, and the inventory or the outage does not allow a recovery of that kind.",
+    cause: "The inventory describes another kind of etcd, or every control-plane host is lost.",
+    act: "Correct the inventory. If no host is left, install them as a new cluster and run `quorate restore --files replace`.",
   },
   "kubespray-version-unknown": {
     meaning: "The kubespray version is unknown, and the playbook's behaviour depends on it.",
@@ -128,8 +128,15 @@ export const violationCodes = {
   },
   "replacement-name": {
     meaning: "The specified host replacement is invalid.",
-    cause: "The old host is not in the inventory, or the new name or address is already in use.",
+    cause:
+      "The old host is not in the inventory, the new name or address is already in use, or `host_vars` set the old address.",
     act: "Correct the replacement as described in the message.",
+  },
+  "stock-recovery-harms": {
+    meaning:
+      "With these hosts in `[broken_etcd]`, kubespray's recovery role is known to lose data or to stop the cluster.",
+    cause: "`--broken-groups` was given. The message names the defect of the role.",
+    act: "Remove `--broken-groups`. Quorate's own preparation does not have the defect.",
   },
   "unknown-host": {
     meaning: "A specified host is not in the expected inventory group.",

@@ -58,6 +58,7 @@ const sshAccess = z
       .regex(/^[A-Za-z0-9_][A-Za-z0-9_.:@%,[\]-]*$/, "must be [user@]host[:port], or a comma-separated list of them")
       .optional()
       .describe("Passed to ssh as ProxyJump."),
+    jumpIdentityFile: localPath.optional().describe("Private key for the jump hosts. Default: as the ssh config says."),
     configFile: localPath.optional().describe("ssh config file to use instead of the operator's default."),
     hostKey: z
       .string()

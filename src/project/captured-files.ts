@@ -26,6 +26,8 @@ export interface CaptureTarget {
   readonly stack: string;
   /** Replaces what an earlier capture wrote. */
   readonly force?: boolean;
+  /** With `force`: keeps the declared services, and what a capture cannot observe about a node that stays. */
+  readonly keepsSettings?: boolean;
 }
 
 /** The files that a capture wrote and removed. */
@@ -74,8 +76,8 @@ export const foundationKey = "quorate:foundation";
  * @throws RecoveryError "input" if a capture already exists or there is no project. Nothing is written in that case.
  */
 export function writeCaptured(
-  { cwd, stack, force = false }: CaptureTarget,
-  settings: Readonly<Record<string, unknown>>,
+  { cwd, stack, force = false, keepsSettings = false }: CaptureTarget,
+  captureSettings: Readonly<Record<string, unknown>>,
   {
     tree,
     crypter,
@@ -95,13 +97,14 @@ export function writeCaptured(
   const secrets = crypter && { [secretValuesKey]: mapValues(sealed, (secure) => ({ secure })) };
   const document = readConfigDocument(stackFile);
   if (!fs.existsSync(stackFile)) document.commentBefore = ` yaml-language-server: $schema=${schemaFor(cwd)}`;
+  const before = objectAt(document.toJS(checkedAliases), "config");
+  const settings = keepsSettings ? withKeptSettings(captureSettings, before) : captureSettings;
   const isCaptured = Object.keys(settings).some((key) => capturedKeys.includes(key) && document.hasIn(["config", key]));
   const earlier = manifestsIn(folder);
   if ((isCaptured || earlier.length > 0) && !force)
     throw inputError(`${isCaptured ? stackFile : earlier[0]} already exists; nothing was written`, {
       hint: advice`pass --force to overwrite the earlier capture, or use another --stack; to adopt only the live changes, run ${quorate("capture", "--update")}`,
     });
-  const before = objectAt(document.toJS(checkedAliases), "config");
   const etcd = before["quorate:etcd"];
   for (const key of capturedKeys) if (isCaptured) document.deleteIn(["config", key]);
   for (const [key, value] of Object.entries({ ...settings, ...tree?.settings, ...secrets })) {
@@ -133,6 +136,16 @@ export function writeCaptured(
     skipped: [...captured.skipped, ...skipped],
     ...knownFields({ resurrection }),
   };
+}
+
+function withKeptSettings(settings: Readonly<Record<string, unknown>>, before: JsonObject): Record<string, unknown> {
+  const nodes = mapValues(objectAt(settings as JsonObject, "quorate:nodes"), (_, name) => {
+    const { role: _role, unverified: _unverified, ...kept } = objectAt(before, "quorate:nodes", name);
+    const found = objectAt(settings as JsonObject, "quorate:nodes", name);
+    const isAtSameAddress = textAt(kept, "access", "host") === textAt(found, "access", "host");
+    return { ...kept, ...found, ...(isAtSameAddress && knownFields({ access: kept.access })) };
+  });
+  return { ...settings, ...knownFields({ "quorate:services": before["quorate:services"] }), "quorate:nodes": nodes };
 }
 
 function manifestFilesOf({ common, own }: Captured): ManifestFiles {

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { sshHome } from "../core/account";
 import type { AccessDeclaration } from "../nodes/declaration";
 
-const pathKeys = ["configFile", "identityFile"] as const;
+const pathKeys = ["configFile", "identityFile", "jumpIdentityFile"] as const;
 
 /** Rewrites a path inside the project so that it is relative to the stacks directory. A path in the home directory gets a `~/` prefix. */
 export function portableAccess(access: AccessDeclaration, projectFolder: string): AccessDeclaration {
@@ -16,7 +16,7 @@ export function portableAccess(access: AccessDeclaration, projectFolder: string)
     const file = access[key];
     if (file === undefined) continue;
     // ssh expands `~` in a key path using the account's home directory, not $HOME.
-    const home = key === "identityFile" ? sshHome() : homedir();
+    const home = key === "configFile" ? homedir() : sshHome();
     if (file.startsWith(`${project}/`)) result[key] = path.relative(path.join(project, "stacks"), file);
     else if (file.startsWith(`${home}/`)) result[key] = `~/${path.relative(home, file)}`;
   }

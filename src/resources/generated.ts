@@ -331,6 +331,7 @@ export class RecoveryInventory extends resourceClass<RecoveryInventoryArgs, Reco
   "sshConfig",
   "ansible",
   "followUp",
+  "brokenGroups",
   "folder",
   "firstProgramFolder",
   "script",
@@ -356,7 +357,7 @@ export interface RecoveryInventoryArgs {
   readonly brokenEtcd?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Hosts whose control plane is broken. Default: the hosts found by `facts` or `observe`. */
   readonly brokenControlPlane?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** Hosts that replace other hosts under new names. */
+  /** Hosts that replace other hosts, with another name, another address or both. */
   readonly replacements?: pulumi.Input<readonly pulumi.Input<HostReplacementArgs>[]>;
   /** If quorum is lost, opts in to restoring this snapshot. */
   readonly snapshot?: pulumi.Input<string>;
@@ -394,6 +395,8 @@ export interface RecoveryInventoryArgs {
   readonly ansible?: pulumi.Input<string>;
   /** Run cluster.yml on all hosts (without `--limit`) afterwards. Default: false. */
   readonly followUp?: pulumi.Input<boolean>;
+  /** Write only an inventory with `[broken_etcd]` filled in, for kubespray's own procedure. Nothing checks the hosts, and it cannot be run from here. Default: false. */
+  readonly brokenGroups?: pulumi.Input<boolean>;
 }
 
 /** The outputs of a RecoveryInventory: its inputs and its observed state. */
@@ -412,7 +415,7 @@ export interface RecoveryInventoryOutputs {
   readonly brokenEtcd: pulumi.Output<readonly string[] | undefined>;
   /** Hosts whose control plane is broken. Default: the hosts found by `facts` or `observe`. */
   readonly brokenControlPlane: pulumi.Output<readonly string[] | undefined>;
-  /** Hosts that replace other hosts under new names. */
+  /** Hosts that replace other hosts, with another name, another address or both. */
   readonly replacements: pulumi.Output<readonly pulumi.Unwrap<HostReplacementArgs>[]>;
   /** If quorum is lost, opts in to restoring this snapshot. */
   readonly snapshot: pulumi.Output<string | undefined>;
@@ -450,6 +453,8 @@ export interface RecoveryInventoryOutputs {
   readonly ansible: pulumi.Output<string | undefined>;
   /** Run cluster.yml on all hosts (without `--limit`) afterwards. Default: false. */
   readonly followUp: pulumi.Output<boolean>;
+  /** Write only an inventory with `[broken_etcd]` filled in, for kubespray's own procedure. Nothing checks the hosts, and it cannot be run from here. Default: false. */
+  readonly brokenGroups: pulumi.Output<boolean | undefined>;
   /** The absolute path of the directory that contains the files. */
   readonly folder: pulumi.Output<string>;
   /** The program's directory when the resource was created. It stays the same if the project is copied. */
@@ -669,6 +674,8 @@ export interface SshAccessArgs {
   readonly privateKey?: pulumi.Input<string>;
   /** Passed to ssh as ProxyJump. */
   readonly jumpHost?: pulumi.Input<string>;
+  /** Private key for the jump hosts. Default: as the ssh config says. */
+  readonly jumpIdentityFile?: pulumi.Input<string>;
   /** ssh config file to use instead of the operator's default. */
   readonly configFile?: pulumi.Input<string>;
   /** The host's public key. If set, only this key is accepted. Otherwise the operator's known_hosts is used. */
@@ -1241,7 +1248,7 @@ export interface NewestBackup {
   readonly nodes: readonly string[];
 }
 
-/** A host that replaces another host under a new name. */
+/** A host that replaces another host. */
 export interface HostReplacementArgs {
   /** The inventory name of the host to replace. */
   readonly oldHost: pulumi.Input<string>;

@@ -46,7 +46,14 @@ export class KubesprayRecovery extends pulumi.ComponentResource {
         throw new pulumi.RunError("ansible and virtualenv cannot be combined: choose one Ansible to run");
       });
     }) as pulumi.Input<string>;
-    this.inventory = new RecoveryInventory(name, { ...inventoryArgs, ansible }, { parent: this });
+    const brokenGroups = mapInput(args.brokenGroups, (isStock) => {
+      if (isStock !== true) return isStock;
+      return mapInput(run, (runs) => {
+        if (runs !== true) return isStock;
+        throw new pulumi.RunError("brokenGroups and run cannot be combined: run the printed command yourself");
+      });
+    }) as pulumi.Input<boolean>;
+    this.inventory = new RecoveryInventory(name, { ...inventoryArgs, ansible, brokenGroups }, { parent: this });
     this.recap = isPlain(run) && run !== true ? undefined : pulumi.output(this.play(name, args)).apply(recapOf);
     const { folder, command } = this.inventory;
     this.registerOutputs({ folder, command, ...(this.recap === undefined ? {} : { recap: this.recap }) });

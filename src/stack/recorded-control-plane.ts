@@ -82,7 +82,7 @@ export function wireInputsOf({ inputs }: ResourceState): JsonObject {
 function resolveAccessPaths(access: AccessDeclaration, folder: string): AccessDeclaration {
   const place = (path: string) => (isAbsolute(path) || path.startsWith("~") ? path : join(folder, path));
   const files = Object.entries(access).flatMap(([key, value]) =>
-    ["configFile", "identityFile", "world"].includes(key) ? [[key, place(String(value))]] : [],
+    ["configFile", "identityFile", "jumpIdentityFile", "world"].includes(key) ? [[key, place(String(value))]] : [],
   );
   return { ...access, ...Object.fromEntries(files) };
 }

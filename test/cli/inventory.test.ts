@@ -81,9 +81,11 @@ describe("quorate inventory", () => {
     expect(code).to.equal(0);
     expect(readdirSync(join(folder, "out")).sort()).to.deep.equal([
       "PROOF.md",
-      "credentials",
+      "fetch-snapshot.yml",
+      "finish.yml",
       "group_vars",
       "hosts.ini",
+      "inventory.patch",
       "preflight.yml",
       "prepare.yml",
       "recover.sh",

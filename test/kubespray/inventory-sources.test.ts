@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { Command } from "commander";
+import { parse } from "yaml";
 import { register } from "../../src/cli/inventory";
 import { nodesOf } from "../../src/cli/options/nodes";
 import { EffectiveVariables } from "../../src/kubespray/read/effective-variables";
@@ -27,14 +28,19 @@ describe("an inventory of several sources", () => {
   const read = (paths: readonly string[]) => readSite(paths, { paths: [], playbookFolder: undefined });
   const written = (name: string): string => readFileSync(at(`out/${name}`), "utf8");
 
-  async function inventory(sources: readonly string[], broken = ["cp2"], output = "out"): Promise<TestContext> {
+  async function inventory(
+    sources: readonly string[],
+    broken = ["cp2"],
+    output = "out",
+    ...more
+  ): Promise<TestContext> {
     const context = new TestContext();
     const program = new Command().exitOverride();
     register(program, context);
     const words = [
       ...sources.flatMap((source) => ["-i", at(source)]),
       ...broken.flatMap((host) => ["--broken-etcd", host]),
-      ...["--kubespray-version", "v2.31.0", "-o", at(output)],
+      ...["--kubespray-version", "v2.31.0", "-o", at(output), ...more],
     ];
     await program.parseAsync(["inventory", ...words], { from: "user" });
     return context;
@@ -94,7 +100,7 @@ describe("an inventory of several sources", () => {
     expectWording(await readNote());
   });
 
-  it("copies the credentials that kubespray uses for the control plane", async () => {
+  it("keeps the inventory_dir of each host, where its credentials are", async () => {
     writeFiles(folder, {
       "workers/hosts": "[kube_node]\nnode4 ip=10.0.0.4\n",
       "workers/credentials/key.creds": "unused",
@@ -103,7 +109,15 @@ describe("an inventory of several sources", () => {
       "last/hosts": "[all:vars]\na=1\n",
     });
     await inventory(["workers", "site", "last"]);
-    expect(written("credentials/key.creds")).to.equal("used");
+    expect(parse(written("recovery-vars.yml"))).to.deep.include({
+      quorate_site: at("site"),
+      quorate_other_sites: { node4: at("workers") },
+    });
+    await inventory(["workers", "site", "last"], ["cp2"], "out", "--inventory-as", "/elsewhere/hosts.ini");
+    expect([written("credentials/key.creds"), written("recovery-vars.yml").includes("inventory_dir")]).to.deep.equal([
+      "used",
+      false,
+    ]);
   });
 
   it("refuses a missing source, a broken file, a link loop and an output inside a source, and writes nothing", async () => {

@@ -99,7 +99,7 @@ describe("controlPlaneOfSite", () => {
   });
 
   it("reports the file and line of a template that only Ansible can evaluate", () => {
-    const text = `cp1 ansible_host="{{ lookup('env', 'CP1') }}"\n${groups}`;
+    const text = `cp1 ansible_host="{{ lookup('file', 'cp1') }}"\n${groups}`;
     const message = refusal(() => controlPlaneOfSite(site(text), version, { baseFolder: "/site" }));
     expect(message).to.match(/hosts\.ini:1: .*'ansible_host'.*'cp1'.*--facts/s);
     expectWording(message);

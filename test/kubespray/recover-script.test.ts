@@ -32,7 +32,7 @@ describe("recover.sh", () => {
     expect(first.calls).to.deep.equal([
       `${common} ${folder}/out/prepare.yml`,
       `${common} recover-control-plane.yml --limit etcd,kube_control_plane`,
-      `${common} ${folder}/out/verify.yml`,
+      `${common} ${folder}/out/finish.yml ${folder}/out/verify.yml`,
     ]);
     const second = await recover("only-etcd1-broken");
     expect(second).to.deep.include({ code: 0, error: "" });

@@ -44,7 +44,7 @@ export const refusedSituations: readonly SituationCase[] = [
     inventory: three,
     beside: { "group_vars/all.yml": "etcd_deployment_type: kubeadm\n" },
     version: "v2.28.1",
-    request: { brokenEtcd: ["cp2"] },
+    request: { brokenEtcd: ["cp1", "cp2", "cp3"] },
     refusedWith: ["kubeadm-etcd"],
   },
   {

@@ -81,6 +81,7 @@ export function requestOf(situation: SituationCase): RecoveryRequest {
     inventoryAs: "recovery/hosts.ini",
     recoveryVarsAs: "recovery/recovery-vars.yml",
     withFollowUp: false,
+    isRelocated: true,
     ...(tree === undefined ? {} : { tree }),
     ...situation.request,
   };

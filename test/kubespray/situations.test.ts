@@ -97,7 +97,7 @@ describe("deriveRecovery", () => {
       expect(ETCD_HOSTS).to.equal(tree.hostsOf("etcd").join(" "));
       expect(CONTROL_PLANE_HOSTS).to.equal(tree.hostsOf(group).join(" "));
       expect(RESTORES).to.equal(proof.procedure.kind === restore ? "yes" : "no");
-      expect("finish.yml" in files).to.equal(proof.procedure.kind === restore);
+      expect(files["finish.yml"].includes("load-etcd-settings")).to.equal(proof.procedure.kind === restore);
       expectWording([
         `plan: ${fieldsOf({ ...plan, EVENTS_ADVICE: undefined })}`,
         `extra variables: ${fieldsOf(parse(files["recovery-vars.yml"] ?? "{}"))}`,

@@ -28,10 +28,16 @@ describe("readSshArguments", () => {
       ignored: [],
     },
     {
+      name: "a ProxyCommand that only forwards as a jump host",
+      text: `-o ProxyCommand='ssh -q -W %h:%p -p 2222 ops@bastion -i keys/id'`,
+      options: { jumpHost: "ops@bastion:2222", jumpIdentityFile: "/site/keys/id" },
+      ignored: [],
+    },
+    {
       name: "unsupported options and lists them as ignored",
-      text: `-o StrictHostKeyChecking=off -o ProxyCommand="ssh -W %h:%p bastion" -A -L 1:h:2`,
+      text: `-o StrictHostKeyChecking=off -o ProxyCommand="ssh bastion nc %h %p" -A -L 1:h:2`,
       options: {},
-      ignored: ["-o StrictHostKeyChecking=off", "-o ProxyCommand=ssh -W %h:%p bastion", "-A", "-L 1:h:2"],
+      ignored: ["-o StrictHostKeyChecking=off", "-o ProxyCommand=ssh bastion nc %h %p", "-A", "-L 1:h:2"],
     },
   ];
   for (const { name, text, options, ignored } of cases) {

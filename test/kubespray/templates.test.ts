@@ -19,7 +19,7 @@ describe("templates/kubespray", () => {
       );
       if (!name.startsWith("parts/")) expect(printed).to.not.be.empty;
       for (const expression of printed)
-        expect(expression).to.match(/^(?:q "[a-z-]+" (?:\.\.\/)?[\w.]+|j "[^"]+"|> [a-z-]+(?: \w+)?)$/);
+        expect(expression).to.match(/^(?:q "[a-z-]+" (?:\.\.\/|@)?[\w.]+|j "[^"]+"|> [a-z-]+(?: \w+(?:="\w+")?)?)$/);
     });
   }
 

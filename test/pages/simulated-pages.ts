@@ -185,6 +185,7 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
         writeFileSync(join(folder, "inventory/prod/hosts.ini"), kubesprayHosts);
       },
     },
+    { types: "quorate inventory -i inventory/prod/hosts.ini --replace m1=m1:" },
     { types: "quorate inventory -i inventory/prod/hosts.ini --broken-etcd m1,m2 " },
     { types: "quorate inventory -i inventory/prod/hosts.ini --broken-etcd m1,m2 " },
   ],

@@ -22,6 +22,7 @@ const exceptions: Readonly<Record<string, readonly [lines: number, reason: strin
   "etcd/probe/data.hbs": [1, "selects a whole line"],
   "etcd/probe/log.hbs": [1, "selects log lines"],
   "etcd/probe/tool.hbs": [1, "saves a container start; without a match, the tool is run"],
+  "kubespray/scripts/assess-control-plane.sh": [1, "recover.sh runs without Quorate"],
   "nodes/diagnostics/metrics.hbs": [1, "selects log lines"],
   "nodes/diagnostics/network.hbs": [1, "asks the node's resolver for the names in its kubeconfigs"],
   "nodes/diagnostics/preflight.hbs": [1, "searches client data, which stays on the node"],

@@ -196,7 +196,7 @@ async function refusedHop(access: SshAccess) {
 }
 
 async function jumpHosts(access: SshAccess): Promise<readonly SshAccess[]> {
-  return parseJumpHosts(access.jumpHost ?? (await sshSettings(access))?.get("proxyjump") ?? "none", access.configFile);
+  return parseJumpHosts(access.jumpHost ?? (await sshSettings(access))?.get("proxyjump") ?? "none", access);
 }
 
 async function sshSettings(access: SshAccess): Promise<ReadonlyMap<string, string> | undefined> {

@@ -54,15 +54,16 @@ export function addressArguments(access: SshAccess): readonly string[] {
   const { configFile, port: p, user: l, identityFile: i, jumpHost } = access;
   // ssh expands `~` in the path of a key, but not in the path of its configuration.
   const F = configFile?.startsWith("~/") ? `${homedir()}${configFile.slice(1)}` : configFile;
-  const jump =
-    jumpHost === undefined || sshSupports("ProxyJump") ? { J: jumpHost } : { o: proxyOption(jumpHost, configFile) };
+  // ProxyJump passes no key on.
+  const isPlain = jumpHost === undefined || (access.jumpIdentityFile === undefined && sshSupports("ProxyJump"));
+  const jump = isPlain ? { J: jumpHost } : { o: proxyOption(jumpHost, access) };
   return Object.entries({ F, p, l, i, ...jump }).flatMap(([letter, value]) =>
     value === undefined ? [] : [`-${letter}`, String(value)],
   );
 }
 
 /** Parses ProxyJump, a comma-separated list of `[user@]host[:port]`. Each jump host is reached through the earlier ones. */
-export function parseJumpHosts(route: string, configFile: string | undefined): readonly SshAccess[] {
+export function parseJumpHosts(route: string, { configFile, jumpIdentityFile }: SshAccess): readonly SshAccess[] {
   if (route === "none") return [];
   return route.split(",").map((hop, index, hops) => {
     const [, user, host = hop, digits] = /^(?:ssh:\/\/)?(?:(.*)@)?(.*?)(?::(\d+))?$/.exec(hop) ?? [];
@@ -71,14 +72,14 @@ export function parseJumpHosts(route: string, configFile: string | undefined): r
     return {
       kind: "ssh",
       host: host.replace(/^\[(.*)\]$/, "$1"),
-      ...knownFields({ user, port, configFile, jumpHost }),
+      ...knownFields({ user, port, configFile, jumpHost, jumpIdentityFile, identityFile: jumpIdentityFile }),
     };
   });
 }
 
 /** Returns the ProxyCommand that does what ProxyJump does. */
-function proxyOption(route: string, configFile: string | undefined): string {
-  const last = parseJumpHosts(route, configFile).at(-1);
+function proxyOption(route: string, access: SshAccess): string {
+  const last = parseJumpHosts(route, access).at(-1);
   if (last === undefined) return "ProxyCommand=none";
   // ssh expands "%" in the command.
   const quote = (word: string) => quoteWord(word).replaceAll("%", "%%");

@@ -96,6 +96,7 @@ export function register(program: Command, context: CommandContext): void {
         "\nWith --deployment, it can also declare a Cloud Foundry, and it records the director's current resurrection switch." +
         "\nOne node may be broken: its declaration is derived from the healthy nodes and marked with a comment." +
         "\nWith --update, a pod that is broken (exit code 2) or on an unreachable node (4) keeps its declaration." +
+        "\nWith --update and --inventory or --node, it takes in a recovery that changed the hosts or etcd's cluster ID." +
         "\n\nExamples:\n  quorate capture -s prod -n cp-0=root@10.0.0.10 -n cp-1=root@10.0.0.11 -n cp-2=root@10.0.0.12" +
         "\n  quorate capture --update -s prod",
     )
@@ -119,13 +120,16 @@ export function register(program: Command, context: CommandContext): void {
 }
 
 function update(context: CommandContext, options: CommandOptions): Promise<number> {
-  const { service, sshConfig, masters, etcd, force } = options;
-  if (hasNodeOptions(options) || service.length > 0 || (sshConfig ?? masters ?? force) !== undefined || !etcd)
-    throw inputError("--update reads the nodes and settings from the stack", {
-      hint: "combine it only with --stack, --cwd, --no-files, --accept, --preview-only, --yes and --json",
+  const { service, sshConfig, masters, deployment, etcd, force, files, accept } = options;
+  const hasHosts = hasNodeOptions(options);
+  const unusable = hasHosts ? files === false || accept !== undefined : sshConfig !== undefined;
+  if (unusable || service.length > 0 || (deployment ?? masters ?? force) !== undefined || !etcd)
+    throw inputError("--update reads the settings from the stack", {
+      hint: "combine it only with --stack, --cwd, --preview-only, --yes and --json, and with either --no-files and --accept, or the current hosts (--inventory or --node, and --ssh-config)",
     });
   refuseFoundationOptions(options);
   if (options.previewOnly !== true) requireConsent(context, options, "capture --update");
+  if (hasHosts) return (require("./update/hosts") as typeof import("./update/hosts")).updateHosts(context, options);
   const { captureUpdate } = require("./update/run") as typeof import("./update/run");
   return captureUpdate(context, options);
 }
@@ -198,7 +202,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   };
 }
 
-async function observeNamedNodes(options: CaptureOptions): Promise<DiscoveredControlPlane> {
+export async function observeNamedNodes(options: CaptureOptions): Promise<DiscoveredControlPlane> {
   const nodes = await nodesOf(options, { knownNames: declaredMasters(options) });
   const log = (line: string) => void process.stderr.write(`${line}\n`);
   return observeOnceStarted(() => observeUndeclaredNodes(nodes), systemClock(), log);

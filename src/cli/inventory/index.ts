@@ -18,6 +18,7 @@ import {
 } from "../../kubespray/read/recovery-options";
 import type { EtcdFacts, HostReplacement, RecoveryResult } from "../../kubespray/recovery";
 import { describeCoverage, describeProcedure, describeStep } from "../../kubespray/text/recovery-files";
+import { afterFirstRestore } from "../../kubespray/text/survivors";
 import { removeDecrypted } from "../../kubespray/write/decrypted-copies";
 import { checkOutputDirectory, writeRecovery } from "../../kubespray/write/write-recovery";
 import { type RunResult, runResult } from "../../reports/run-result";
@@ -65,7 +66,7 @@ export function register(program: Command, context: CommandContext, observe: Obs
     .option("--facts <file>", "read previously observed facts from a JSON file instead of observing the hosts")
     .option(
       "--replace <old=new:ip>",
-      "replace a host with a new host that has a different name (repeatable)",
+      "give a lost host's replacement another name, another address or both (repeatable)",
       repeatable(parseReplacement),
       [],
     )
@@ -93,6 +94,12 @@ export function register(program: Command, context: CommandContext, observe: Obs
     .option("--pki-backup <file>", "tar.gz of /etc/kubernetes and /etc/ssl/etcd, if the first host has lost them")
     .option("--ansible <file>", "the ansible-playbook executable that recover.sh runs (default: from PATH)")
     .option("--follow-up", "run cluster.yml on all hosts (no --limit) after the recovery")
+    .addOption(
+      new Option(
+        "--broken-groups",
+        "write only an inventory with [broken_etcd] filled in, for kubespray's own procedure; nothing checks the hosts",
+      ).conflicts("followUp"),
+    )
     .option("-o, --output <dir>", "output directory", "recovery-inventory")
     .option("-j, --json", "print the result as JSON")
     .addOption(
@@ -195,10 +202,23 @@ async function observeHosts(
 }
 
 function proofText(result: Proven, folder: string, backup: ChosenBackup | undefined): string {
-  const { proof, command } = result;
+  const { proof, command, restoreCommand } = result;
+  const plan = `Plan: ${describeProcedure(proof.procedure)}.`;
+  const notes = proof.notes.map((note) => `  - ${note}`);
+  const script = join(folder, "recover.sh");
+  if (proof.procedure.kind === "broken-groups") {
+    const parts = [
+      [plan, ...describeCoverage(proof)],
+      ["Before the playbook:", ...notes],
+      ["Run in kubespray's directory:", `  ${command}`],
+      ["After the playbook:", ...proof.followUp.map((task) => `  - ${task}`)],
+    ];
+    return `${parts.map((part) => part.join("\n")).join("\n\n")}\n`;
+  }
   const lines = [
-    `Plan: ${describeProcedure(proof.procedure)}.`,
+    plan,
     "",
+    ...(restoreCommand === undefined ? [] : [`First regain the quorum: ${restoreCommand}`, afterFirstRestore, ""]),
     `Checked in the inventory: ${proof.rules.length} rules, see ${join(folder, "PROOF.md")}.`,
     ...describeCoverage(proof),
     "",
@@ -209,9 +229,9 @@ function proofText(result: Proven, folder: string, backup: ChosenBackup | undefi
     "Playbook command:",
     `  ${command}`,
     "",
-    `To run both: ${join(folder, "recover.sh")}`,
+    `To run both: ${script}`,
   ];
-  if (proof.notes.length > 0) lines.push("", "Notes:", ...proof.notes.map((note) => `  - ${note}`));
+  if (notes.length > 0) lines.push("", "Notes:", ...notes);
   return `${lines.join("\n")}\n`;
 }
 
@@ -235,9 +255,14 @@ function resultOf(result: RecoveryResult, folder: string, inventory: string, bac
     const verdict = `Could not generate a recovery inventory: ${count} cannot be met; nothing was written.`;
     return runResult({ ...common, verdict, exitCode: exitCodes.blocked, blockers });
   }
-  const { files, proof, command } = result;
-  const details = { folder, files: files.map((file) => file.path), command, proof, ...(backup && { backup }) };
-  const verdict = `Plan: ${describeProcedure(proof.procedure)}. The inventory is checked; recover.sh checks the live hosts first.`;
+  const { kind: _kind, files, ...shown } = result;
+  const details = { folder, files: files.map((file) => file.path), ...shown, ...(backup && { backup }) };
+  const { procedure, notChecked } = shown.proof;
+  const checks =
+    procedure.kind === "broken-groups"
+      ? notChecked[0]
+      : "The inventory is checked; recover.sh checks the live hosts first.";
+  const verdict = `Plan: ${describeProcedure(procedure)}. ${checks}`;
   return runResult({ ...common, verdict, exitCode: exitCodes.asWanted, details });
 }
 

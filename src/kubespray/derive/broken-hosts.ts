@@ -199,7 +199,7 @@ function replacementViolations(site: Site, replacements: readonly HostReplacemen
     if (!members.includes(oldHost)) {
       refuse(`--replace: '${oldHost}' is not an etcd or control-plane host`, "specify a host from one of these groups");
     }
-    if (known.has(newHost) || taken.has(newHost)) {
+    if ((known.has(newHost) && newHost !== oldHost) || taken.has(newHost)) {
       refuse(
         `--replace: cannot replace '${oldHost}' with '${newHost}': the name is already in use`,
         "choose an unused host name",
@@ -211,6 +211,25 @@ function replacementViolations(site: Site, replacements: readonly HostReplacemen
     if (!/^[0-9A-Fa-f:.]+$/.test(address)) {
       refuse(`--replace: '${address}' is not an IP address`, `use --replace ${oldHost}=${newHost}:ADDRESS`);
     }
+    const pinned = site.variablesFiles
+      .filter(({ kind, owner }) => kind === "host" && owner === newHost)
+      .flatMap(({ variables = [] }) => variables)
+      .find(({ name, value }) => addressNames.includes(name) && value !== address);
+    if (pinned !== undefined) {
+      const { file, line } = pinned.position;
+      refuse(
+        `--replace: ${file}:${line} sets ${pinned.name} of '${newHost}', which overrides the inventory`,
+        "write the new address there, and list the host as broken instead",
+      );
+    }
+    const filesOf = (host: string) =>
+      site.variablesFiles.filter(({ kind, owner }) => kind === "host" && owner === host);
+    const sealed = filesOf(oldHost).find((file) => file.variables === undefined);
+    if (sealed !== undefined && filesOf(newHost).length === 0)
+      refuse(
+        `--replace: ${sealed.path} is vault-encrypted, so '${newHost}' cannot inherit it`,
+        `copy the host_vars of ${oldHost} to ${newHost}, with the new address`,
+      );
     const owner = ownerOfAddress(site, replacements, oldHost, address);
     if (owner !== undefined) {
       refuse(`--replace: ${address} is the address of ${owner}`, `specify the address of the new machine ${newHost}`);
@@ -218,6 +237,12 @@ function replacementViolations(site: Site, replacements: readonly HostReplacemen
     taken.add(newHost);
   }
   return violations;
+}
+
+export const addressNames = ["ansible_host", "ansible_ssh_host", "ip", "access_ip", "ip6", "access_ip6"];
+
+export function hasAddress(variables: EffectiveVariables, host: string, address: string): boolean {
+  return host === address || addressNames.some((name) => variables.text(host, name) === address);
 }
 
 /** Returns the other host that has a replacement's address. The recovery would reset that host. */
@@ -228,11 +253,8 @@ function ownerOfAddress(
   address: string,
 ): string | undefined {
   const variables = new EffectiveVariables(site);
-  const keys = ["ansible_host", "ip", "access_ip", "ip6", "access_ip6"];
-  const hasAddress = (host: string): boolean =>
-    host === address || keys.some((key) => variables.text(host, key) === address);
   return (
-    site.inventory.hosts.find(({ name }) => name !== replaced && hasAddress(name))?.name ??
+    site.inventory.hosts.find(({ name }) => name !== replaced && hasAddress(variables, name, address))?.name ??
     replacements.find((other) => other.oldHost !== replaced && other.address === address)?.newHost
   );
 }

@@ -1,12 +1,18 @@
 // Derives the inventory for kubespray's recovery playbook. The result is data, not text: host order, member names, groups and addresses.
 // After the inventory is rendered, the rules in src/kubespray/prove check its text independently.
 
+import { isIP } from "node:net";
 import { hostOfUrl } from "../../core/url";
-import type { GroupEntry, Inventory, InventoryHost } from "../inventory";
+import type { GroupEntry, Inventory, InventoryComment, InventoryHost } from "../inventory";
 import { factsOf, type HostReplacement, type Violation } from "../recovery";
+import { hasAddress } from "./broken-hosts";
 import { type MemberNames, nameMembers } from "./member-names";
+import { kubeletGroups } from "./observed-control-plane";
 import type { ChosenProcedure } from "./procedure";
 import type { Situation } from "./situation";
+
+export const whyEmpty =
+  "# The broken_* groups are empty on purpose: kubespray deletes the data and the Nodes of their hosts without a check. prepare.yml does that work.";
 
 /** The recovery inventory as data. */
 export type DerivedInventory = Readonly<ReturnType<typeof deriveInventory>>;
@@ -15,15 +21,16 @@ export type DerivedInventory = Readonly<ReturnType<typeof deriveInventory>>;
 export function deriveInventory(situation: Situation, { firstEtcd }: ChosenProcedure) {
   const { site, traits, renamed, hasQuorum, etcdHosts } = situation;
   const rename = (host: string): string => renamed.get(host) ?? host;
-  const survivors = etcdHosts.filter((host) => !situation.brokenEtcd.includes(host));
+  const survivors = etcdHosts
+    .filter((host) => !situation.brokenEtcd.includes(host))
+    .sort((a, b) => Number(b === firstEtcd) - Number(a === firstEtcd));
   const etcd = (
     hasQuorum ? [...survivors, ...situation.brokenEtcd] : [firstEtcd, ...etcdHosts.filter((host) => host !== firstEtcd)]
   ).map(rename);
   const names = nameMembers(situation, etcd, new Set(hasQuorum ? survivors : etcd.slice(0, 1)));
   const servers = situation.controlPlaneHosts.filter((host) => !situation.brokenControlPlane.includes(host));
   const controlPlane = [...servers, ...situation.brokenControlPlane].map(rename);
-  const nodeGroups = ["k8s_cluster", "k8s-cluster", "kube_node", "kube-node", "calico_rr", "calico-rr"];
-  const inNodeGroups = nodeGroups.flatMap((group) => situation.variables.tree.hostsOf(group)).map(rename);
+  const inNodeGroups = kubeletGroups.flatMap((group) => situation.variables.tree.hostsOf(group)).map(rename);
   const nodes = [...new Set([...controlPlane, ...inNodeGroups])];
 
   const addresses = mainAddresses(situation, traits.needsMainAddresses ? [...etcd, ...controlPlane] : []);
@@ -31,12 +38,14 @@ export function deriveInventory(situation: Situation, { firstEtcd }: ChosenProce
   const lists = new Map([
     ["etcd", etcd],
     [traits.controlPlaneGroup, controlPlane],
-    // kubespray deletes the data and the Nodes of these groups' hosts without any check, on every run. prepare.yml does that work.
     ["broken_etcd", []],
     [traits.brokenControlPlaneGroup, []],
   ]);
+  const inventory = assemble(site.inventory, hosts, lists, rename);
+  const reason: InventoryComment = { text: whyEmpty, group: "broken_etcd", part: "hosts", before: undefined };
+  const comments = inventory.comments.filter(({ text }) => text !== whyEmpty);
   return {
-    inventory: assemble(site.inventory, hosts, lists, rename),
+    inventory: { ...inventory, comments: [...comments, reason] },
     names,
     /** The hosts of the etcd group, in their new order. */
     etcd,
@@ -61,19 +70,22 @@ function mainAddresses(situation: Situation, hosts: readonly string[]) {
   const found = new Map<string, Readonly<Record<string, string>>>();
   const violations: Violation[] = [];
   for (const host of new Set(hosts)) {
-    const replacement = request.replacements.find(({ newHost }) => newHost === host);
-    const original = replacement?.oldHost ?? host;
+    const named = request.replacements.find(({ newHost }) => newHost === host);
+    const original = named?.oldHost ?? host;
+    const replacement = named && !hasAddress(variables, original, named.address) ? named : undefined;
     const read = (name: string): string | undefined => variables.text(original, name);
     // The main addresses come from one IP family. Dual-stack hosts use IPv4.
     // Source: kubespray roles/network_facts/tasks/main.yaml; ipv4_stack is true by default.
     const isIpv6 = /^(?:false|no|off|n|f|0)$/i.test(String(variables.winning(original, "ipv4_stack")?.value));
     const [ip, accessIp] = isIpv6 ? ["ip6", "access_ip6"] : ["ip", "access_ip"];
-    const candidates = [hostOfUrl(factsOf(facts, host)?.member?.peerUrl ?? ""), isAddress(host) ? host : undefined];
+    const listedAt = hostOfUrl(factsOf(facts, host)?.member?.peerUrl ?? "");
+    // kubespray takes the address on the default route. The preflight checks that this is the one.
+    const candidates = [named?.address, listedAt, read("ansible_host"), read("ansible_ssh_host"), host];
     const mainIp =
       replacement?.address ??
       read(ip) ??
       read("main_ip") ??
-      candidates.find((address) => address?.includes(":") === isIpv6);
+      candidates.find((address = "") => isIP(address) === (isIpv6 ? 6 : 4));
     const mainAccessIp = replacement?.address ?? read(accessIp) ?? read(ip) ?? read("main_access_ip") ?? mainIp;
     if (mainIp !== undefined && mainAccessIp !== undefined)
       found.set(host, { main_ip: mainIp, main_access_ip: mainAccessIp });
@@ -89,10 +101,6 @@ function mainAddresses(situation: Situation, hosts: readonly string[]) {
   return { found, violations };
 }
 
-function isAddress(text: string): boolean {
-  return /^\d{1,3}(?:\.\d{1,3}){3}$/.test(text) || (/^[0-9a-f:]+$/i.test(text) && text.includes(":"));
-}
-
 function deriveHosts(situation: Situation, names: MemberNames, addresses: Addresses): readonly InventoryHost[] {
   const replacedBy = new Map(situation.request.replacements.map((r) => [r.oldHost, r]));
   const inNewOrder = (host: InventoryHost): InventoryHost =>
@@ -100,10 +108,9 @@ function deriveHosts(situation: Situation, names: MemberNames, addresses: Addres
   return situation.site.inventory.hosts.flatMap((host) => {
     const replacement = replacedBy.get(host.name);
     if (replacement === undefined) return [inNewOrder(host)];
-    return [
-      withAdditions(situation, host, names.before.get(host.name)),
-      inNewOrder(newHostOf(situation, host, replacement)),
-    ];
+    const created = inNewOrder(newHostOf(situation, host, replacement));
+    if (created.name === host.name) return [created];
+    return [withAdditions(situation, host, names.before.get(host.name)), created];
   });
 }
 
@@ -125,15 +132,20 @@ function withAdditions(
 }
 
 /** Builds a replacement host. It inherits the old host's inline variables and host_vars, except for addresses and the member name. */
-function newHostOf({ site }: Situation, host: InventoryHost, replacement: HostReplacement): InventoryHost {
-  const files = site.variablesFiles.filter((file) => file.kind === "host" && file.owner === host.name);
+function newHostOf(situation: Situation, host: InventoryHost, replacement: HostReplacement): InventoryHost {
+  const files = situation.site.variablesFiles.filter(
+    ({ kind, owner }) => kind === "host" && owner === host.name && owner !== replacement.newHost,
+  );
   const inherited = [...host.variables, ...files.flatMap((file) => file.variables ?? [])];
   const variables = new Map(inherited.map((variable) => [variable.name, variable]));
-  for (const name of ["etcd_member_name", "main_ip", "main_access_ip", "ip6", "access_ip6"]) variables.delete(name);
-  for (const name of ["ansible_host", "ansible_ssh_host", "ip", "access_ip"]) {
-    if (variables.has(name) || name === "ansible_host")
-      variables.set(name, { name, value: replacement.address, position: host.position });
+  const keepsAddress = hasAddress(situation.variables, host.name, replacement.address);
+  const set = (name: string) => variables.set(name, { name, value: replacement.address, position: host.position });
+  variables.delete("etcd_member_name");
+  if (!keepsAddress) {
+    for (const name of ["main_ip", "main_access_ip", "ip6", "access_ip6"]) variables.delete(name);
+    for (const name of ["ansible_host", "ansible_ssh_host", "ip", "access_ip"]) if (variables.has(name)) set(name);
   }
+  if (!variables.has("ansible_host")) set("ansible_host");
   return { name: replacement.newHost, position: host.position, variables: [...variables.values()] };
 }
 
@@ -154,7 +166,7 @@ function pinnedElsewhere(situation: Situation, names: MemberNames): readonly Vio
 }
 
 /** Builds the inventory. `lists` replaces the hosts of the given groups. Missing groups are appended in the order of `lists`. */
-function assemble(
+export function assemble(
   original: Inventory,
   hosts: readonly InventoryHost[],
   lists: ReadonlyMap<string, readonly string[]>,

@@ -71,7 +71,7 @@ function namesBefore(situation: Situation) {
   situation.etcdHosts.forEach((host, index) => {
     const observed = factsOf(situation.facts, host)?.member?.name;
     const pinned = situation.variables.text(host, "etcd_member_name");
-    const fromInventory = pinned ?? `etcd${index + 1}`;
+    const fromInventory = situation.isStacked ? host : (pinned ?? `etcd${index + 1}`);
     // A member that was added but never started has no name yet.
     const name = observed === undefined || observed === "" ? fromInventory : observed;
     if (name !== fromInventory) {

@@ -1,4 +1,4 @@
-// Builds the operator's notes for a kubespray recovery, and the list of tasks to do after it.
+// Builds the operator's notes for a kubespray recovery.
 
 import { type Finding, note } from "../../core/finding";
 import type { DerivedInventory } from "./derive";
@@ -50,6 +50,12 @@ export function recoveryNotes(
       );
     }
   }
+  for (const { oldHost, newHost, address } of request.replacements) {
+    const [login, own] = ["ansible_host", "ip"].map((name) => situation.variables.text(oldHost, name));
+    if (login === undefined || own === undefined || [login, address].includes(own) || login === address) continue;
+    const text = `${oldHost} had one address for ssh and another for the cluster. ${newHost} gets ${address} for both; for two, edit your inventory first.`;
+    notes.push(note("one-address", newHost, text));
+  }
   if (request.flavor === "taco") {
     notes.push(
       note(
@@ -72,50 +78,13 @@ export function recoveryNotes(
   return notes;
 }
 
-function dataLossNotes({ hasQuorum, request: { source }, etcdHosts, brokenEtcd }: Situation): readonly Finding[] {
-  if (hasQuorum || source.kind !== "snapshot") return [];
+function dataLossNotes(situation: Situation): readonly Finding[] {
+  const { hasQuorum, isRestoredFirst, request, etcdHosts, brokenEtcd } = situation;
+  const { source } = request;
+  if ((hasQuorum && !isRestoredFirst) || source.kind !== "snapshot") return [];
   const survivor = etcdHosts.find((host) => !brokenEtcd.includes(host));
   const instead =
     survivor === undefined ? "" : ` ${survivor} is not broken and may have them: to keep them, use --survivor instead.`;
   const text = `etcd is restored from ${source.path}, so all writes since that snapshot are lost.${instead}`;
   return [note("snapshot-loses-writes", "etcd", text)];
-}
-
-/** Returns the edits that make the site's own inventory describe the recovered cluster. */
-function inventoryChanges(situation: Situation, derived: DerivedInventory): readonly string[] {
-  const { request, etcdHosts, renamed, variables } = situation;
-  const changes = request.replacements.map(
-    ({ oldHost, newHost, address }) =>
-      `replace ${oldHost} with ${newHost} at the same position in every group, with ${address} as ansible_host and ip`,
-  );
-  for (const [index, original] of etcdHosts.entries()) {
-    const host = renamed.get(original) ?? original;
-    const name = derived.names.after.get(host);
-    if (name !== (variables.text(original, "etcd_member_name") ?? `etcd${index + 1}`))
-      changes.push(`set etcd_member_name=${name} for ${host}`);
-  }
-  return changes;
-}
-
-/** Returns the tasks that remain after recover.sh has finished. */
-export function followUpWork(situation: Situation, derived: DerivedInventory): readonly string[] {
-  const { request, site } = situation;
-  const work = inventoryChanges(situation, derived).map((change) => `In ${site.inventory.path}, ${change}.`);
-  if (request.replacements.length > 0) {
-    if (!request.withFollowUp)
-      work.push(
-        "Run cluster.yml without --limit, because nginx-proxy and calico on the workers still list the replaced hosts.",
-      );
-    work.push(
-      "Update the replaced addresses in any load balancer, and in the etcd endpoints of the ConfigMap kubeadm-config.",
-    );
-  }
-  const rebuilt = situation.brokenControlPlane.map((host) => situation.renamed.get(host) ?? host);
-  if (rebuilt.length > 0)
-    work.push(`Add the Node labels and taints of ${rebuilt.join(", ")} that the inventory does not set.`);
-  if (!situation.hasQuorum)
-    work.push(
-      "Restart your own controllers and operators, because their caches may hold data from before the restore.",
-    );
-  return work;
 }

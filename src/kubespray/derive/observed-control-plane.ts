@@ -8,10 +8,12 @@ import { knownFields } from "../../core/known-fields";
 import { plainMessages } from "../../core/mistake";
 import { withBrackets } from "../../core/url";
 import type { NodeRole } from "../../nodes/role";
-import type { Site } from "../inventory";
-import { EffectiveVariables } from "../read/effective-variables";
+import type { InventoryVariable, Site } from "../inventory";
+import { withDynamicGroups } from "../read/dynamic-groups";
+import type { EffectiveVariables } from "../read/effective-variables";
+import { HostVariables } from "../read/host-variables";
 import { tagTraits } from "../read/kubespray-version";
-import { readSshArguments } from "../read/ssh-arguments";
+import { jumpThrough, localPath, readSshArguments } from "../read/ssh-arguments";
 import type { EtcdDeployment, KubesprayTree } from "../recovery";
 
 /** A site's etcd and control-plane hosts, ready to be observed. */
@@ -26,16 +28,16 @@ export interface SiteAccess {
 }
 
 /** The groups on whose hosts kubespray installs a kubelet, with their legacy names. */
-const kubeletGroups = ["k8s_cluster", "kube_node", "calico_rr", "k8s-cluster", "kube-node", "calico-rr"];
+export const kubeletGroups = ["k8s_cluster", "kube_node", "calico_rr", "k8s-cluster", "kube-node", "calico-rr"];
 
 /**
  * Converts a site's hosts into nodes.
  * @throws RecoveryError "input" with the host and variable, if a host cannot be observed.
  */
 export function controlPlaneOfSite(site: Site, tree: KubesprayTree, access: SiteAccess) {
-  const variables = new SiteVariables(site);
-  const group = controlPlaneGroupOf(variables, tagTraits(tree).controlPlaneGroup);
-  const etcdHosts = variables.tree.hostsOf("etcd");
+  const variables = new HostVariables(withDynamicGroups(site, tree), tree.directory);
+  const group = tagTraits(tree).controlPlaneGroup;
+  const { deployment, etcdHosts } = etcdOfSite(variables, group);
   const controlPlaneHosts = new Set(variables.tree.hostsOf(group));
   const hosts = [...new Set([...etcdHosts, ...controlPlaneHosts])];
   if (etcdHosts.length === 0 || controlPlaneHosts.size === 0) {
@@ -47,20 +49,23 @@ export function controlPlaneOfSite(site: Site, tree: KubesprayTree, access: Site
   const node = (host: string): string => nodeOf.get(host) ?? host;
   const notes = new Set<string>();
   const nodes = hosts.map((host) => {
-    const connection = accessOf(variables, host, access);
+    const connection = accessOf(variables, host, access.sshConfig, [
+      ...[tree.directory ?? []].flat(),
+      access.baseFolder,
+    ]);
     for (const text of connection.notes) notes.add(text);
     // Only the kubelet is checked: the container runtime varies by site, and static pods always need the kubelet.
     return [node(host), { access: connection.access, services: controlPlaneHosts.has(host) ? { kubelet: {} } : {} }];
   });
-  const members = etcdHosts.map((host, index) => [node(host), memberOf(variables, host, index)]);
+  const members = etcdHosts.map((host, index) => [node(host), memberOf(variables, host, index, deployment)]);
   const first = etcdHosts[0] ?? "";
   const parsed = controlPlaneSchema.safeParse(
     {
       nodes: Object.fromEntries(nodes),
       etcd: {
-        runner: { kind: "systemd" },
+        runner: { kind: deployment === "kubeadm" ? "static-pod" : "systemd" },
         members: Object.fromEntries(members),
-        dataDirectory: variables.text(first, "etcd_data_dir") ?? "/var/lib/etcd",
+        dataDirectory: variables.text(first, "etcd_data_dir"),
       },
     },
     plainMessages,
@@ -72,12 +77,10 @@ export function controlPlaneOfSite(site: Site, tree: KubesprayTree, access: Site
       hint: "fix these variables, or provide the connection settings with --ssh-config FILE",
     });
   }
-  const deployment = deploymentOf(variables, first);
   const workers = new Set(kubeletGroups.flatMap((name) => variables.tree.hostsOf(name)));
   const roleOf = (host: string): NodeRole => {
     if (controlPlaneHosts.has(host)) return "control-plane";
-    // kubeadm runs etcd as a static pod, which needs a kubelet.
-    return workers.has(host) || deployment === "kubeadm" ? "worker" : "etcd-only";
+    return workers.has(host) ? "worker" : "etcd-only";
   };
   return {
     controlPlane: parsed.data,
@@ -92,57 +95,41 @@ export function controlPlaneOfSite(site: Site, tree: KubesprayTree, access: Site
   };
 }
 
-/**
- * Returns the name of the control-plane group. This is normally `ofTag`, the name that the kubespray release uses. If the inventory
- * has only the legacy group `kube-master`, which newer releases still accept, returns that name.
- */
-export function controlPlaneGroupOf(variables: EffectiveVariables, ofTag: string): string {
-  const isOldNameMapped = ofTag === "kube_control_plane" && variables.tree.has("kube-master");
-  return !variables.tree.has(ofTag) && isOldNameMapped ? "kube-master" : ofTag;
+/** Returns how etcd is run, and its hosts. kubeadm runs a member on each control-plane host, whatever [etcd] lists. */
+export function etcdOfSite(variables: EffectiveVariables, controlPlaneGroup: string) {
+  const [listed, masters] = [variables.tree.hostsOf("etcd"), variables.tree.hostsOf(controlPlaneGroup)];
+  const first = masters.find((host) => listed.includes(host)) ?? listed[0] ?? masters[0] ?? "";
+  const type = variables.winning(first, "etcd_deployment_type")?.value;
+  const isStacked = type === "kubeadm" || isTrue(variables.winning(first, "etcd_kubeadm_enabled"));
+  const deployment: EtcdDeployment = isStacked ? "kubeadm" : type === "docker" ? type : "host";
+  return { deployment, etcdHosts: isStacked ? masters : listed };
 }
 
-/** The variables that Ansible would resolve for a host, including extra variables. */
-class SiteVariables extends EffectiveVariables {
-  /** Returns a variable as a string, or undefined if it is unset or vault-encrypted. */
-  override text(host: string, name: string): string | undefined {
-    const found = this.winning(host, name);
-    const value = found?.value;
-    if (found === undefined || value === undefined || value === null || typeof value === "object") return undefined;
-    const text = String(value);
-    if (!text.includes("{{")) return text;
-    // `ansible_host: "{{ ip }}"` is common. More complex templates need Ansible.
-    const other = /^\{\{\s*(\w+)\s*\}\}$/.exec(text)?.[1];
-    const resolved = other === undefined || other === name ? undefined : this.text(host, other);
-    if (resolved !== undefined) return resolved;
-    const { file, line } = found.position;
-    throw inputError(
-      `${file}:${line}: '${name}' of host '${host}' is a template that only Ansible can evaluate: ${text}`,
-      {
-        hint: `set a literal value for ${host} in the inventory, or collect the facts another way and pass them with --facts FILE`,
-      },
-    );
-  }
-
-  first(host: string, ...names: readonly string[]): string | undefined {
-    // Stop at the first value, so that a template in a later variable does not cause an error.
-    for (const name of names) {
-      const text = this.text(host, name);
-      if (text) return text;
-    }
-    return undefined;
-  }
+export function isTrue(variable: InventoryVariable | undefined): boolean {
+  return /^(?:true|yes|on|1)$/i.test(String(variable?.value));
 }
 
-function accessOf(variables: SiteVariables, host: string, { sshConfig, baseFolder }: SiteAccess) {
+function accessOf(variables: HostVariables, host: string, sshConfig: string | undefined, folders: readonly string[]) {
   if (variables.text(host, "ansible_connection") === "local") return { access: { kind: "local" }, notes: [] };
-  const given = ["ansible_ssh_common_args", "ansible_ssh_extra_args"]
-    .map((name) => variables.text(host, name) ?? "")
-    .join(" ");
-  const { options, ignored } = readSshArguments(given, baseFolder);
+  const common = variables.text(host, "ansible_ssh_common_args");
+  const given = `${common ?? ""} ${variables.text(host, "ansible_ssh_extra_args") ?? ""}`;
+  const { options, ignored } = readSshArguments(given, ...folders);
   const user = variables.first(host, "ansible_user", "ansible_ssh_user") ?? options.user;
   const port = variables.first(host, "ansible_port", "ansible_ssh_port") ?? options.port;
-  const identityFile =
-    variables.first(host, "ansible_ssh_private_key_file", "ansible_private_key_file") ?? options.identityFile;
+  const key = variables.first(host, "ansible_ssh_private_key_file", "ansible_private_key_file");
+  const identityFile = key === undefined ? options.identityFile : localPath(key, folders);
+  // This is kubespray's default for ansible_ssh_common_args. It goes by the host's name, not by the group.
+  const route =
+    common === undefined && options.jumpHost === undefined && variables.has("bastion")
+      ? jumpThrough({
+          host: variables.text("bastion", "ansible_host") ?? "bastion",
+          ...knownFields({
+            user: variables.text("bastion", "ansible_user"),
+            port: variables.text("bastion", "ansible_port"),
+            identityFile,
+          }),
+        })
+      : options;
   const configFile = sshConfig ?? options.configFile;
   const notes = ignored.map(
     (option) =>
@@ -156,7 +143,8 @@ function accessOf(variables: SiteVariables, host: string, { sshConfig, baseFolde
         user,
         port: port === undefined ? undefined : Number(port),
         identityFile,
-        jumpHost: options.jumpHost,
+        jumpHost: route.jumpHost,
+        jumpIdentityFile: route.jumpIdentityFile,
         configFile,
       }),
     },
@@ -165,36 +153,31 @@ function accessOf(variables: SiteVariables, host: string, { sshConfig, baseFolde
 }
 
 /** Returns a host's etcd member as kubespray configures it. Source: roles/etcd_defaults and kubespray_defaults of v2.13 to v2.31. */
-function memberOf(variables: SiteVariables, host: string, index: number): object {
-  const name = variables.text(host, "etcd_member_name") ?? `etcd${index + 1}`;
-  const sshHost = variables.first(host, "ansible_host", "ansible_ssh_host");
-  const address = variables.first(host, "access_ip", "main_access_ip", "ip", "main_ip", "ip6") ?? sshHost ?? host;
-  const inUrl = withBrackets(address);
-  const certificates = variables.text(host, "etcd_cert_dir") ?? "/etc/ssl/etcd/ssl";
-  const programs = variables.text(host, "bin_dir") ?? "/usr/local/bin";
-  const file = (role: string): string => `${certificates}/${role}-${host}`;
+function memberOf(variables: HostVariables, host: string, index: number, deployment: EtcdDeployment): object {
+  const isStacked = deployment === "kubeadm";
+  const name = isStacked
+    ? variables.first(host, "kube_override_hostname") || host
+    : (variables.text(host, "etcd_member_name") ?? `etcd${index + 1}`);
+  const advertised = isStacked ? [] : ["etcd_access_address", "access_ip", "main_access_ip"];
+  const address = variables.first(host, ...advertised, "ip", "main_ip", "ip6", "ansible_host", "ansible_ssh_host");
+  const inUrl = withBrackets(address ?? host);
+  const directory = variables.text(host, isStacked ? "kube_cert_dir" : "etcd_cert_dir");
+  const names = isStacked
+    ? ["etcd/ca.crt", "etcd/server.crt", "etcd/healthcheck-client.crt", "etcd/healthcheck-client.key"]
+    : ["ca.pem", `member-${host}.pem`, `admin-${host}.pem`, `admin-${host}-key.pem`];
+  const [ca, server, certificate, key] = names.map((file) => `${directory}/${file}`);
+  const programs = variables.text(host, "bin_dir");
   return {
     name,
     peerUrl: `https://${inUrl}:2380`,
     clientUrl: `https://${inUrl}:2379`,
-    client: {
-      command: [`${programs}/etcdctl`],
-      fileCommand: [`${programs}/etcdutl`],
-      ca: `${certificates}/ca.pem`,
-      certificate: `${file("admin")}.pem`,
-      key: `${file("admin")}-key.pem`,
-    },
+    client: { command: [`${programs}/etcdctl`], fileCommand: [`${programs}/etcdutl`], ca, certificate, key },
     certificates: [
-      { role: "ca", path: `${certificates}/ca.pem` },
-      { role: "server", path: `${file("member")}.pem` },
-      { role: "client", path: `${file("admin")}.pem` },
+      { role: "ca", path: ca },
+      { role: "server", path: server },
+      { role: "client", path: certificate },
     ],
   };
-}
-
-function deploymentOf(variables: SiteVariables, host: string): EtcdDeployment {
-  const text = variables.text(host, "etcd_deployment_type");
-  return text === "docker" || text === "kubeadm" ? text : "host";
 }
 
 function isNodeName(host: string): boolean {

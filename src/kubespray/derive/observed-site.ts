@@ -1,8 +1,9 @@
 // Turns the observations of a kubespray site's hosts into the facts that are needed to derive a recovery inventory. These are the state
 // of the etcd cluster, determined by counting its voters, and the health of each control-plane node.
 
+import { findRestoreRecord } from "../../control-plane/plan/restore/unfinished";
 import type { AssessedMember, EtcdAssessment, EtcdMemberState, EtcdNodeView } from "../../etcd/assessment";
-import { bootstrapClusterId } from "../../etcd/cluster-id";
+import { bootstrapClusterId, restoreToken } from "../../etcd/cluster-id";
 import { isSameId } from "../../etcd/member-id";
 import { answered, type EtcdObservation, revisionHeldBy } from "../../etcd/observation";
 import { assessEtcd } from "../../etcd/plan/assess";
@@ -30,7 +31,9 @@ export function assessObservedSite(
   const host = (node: string): string => hostOf.get(node) ?? node;
   const views = observations.filter(({ node }) => etcd.members[node] !== undefined).map(viewOf);
   const urls = Object.values(etcd.members).map((member) => member.peerUrl);
-  const restored = restoreTokens.flatMap((token) => urls.map((url) => bootstrapClusterId([url], token)));
+  const record = findRestoreRecord(observations);
+  const tokens = record === undefined ? restoreTokens : [...restoreTokens, restoreToken(record)];
+  const restored = tokens.flatMap((token) => urls.map((url) => bootstrapClusterId([url], token)));
   const isRestored = views.some(
     (view) =>
       view.kind === "observed" &&

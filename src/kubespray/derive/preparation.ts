@@ -1,6 +1,7 @@
 // Plans the steps that must run before kubespray's playbook. The steps that can fail without harm come first.
 
-import { factsOf, type PreparationStep } from "../recovery";
+import type { PreparationStep } from "../preparation-step";
+import { factsOf } from "../recovery";
 import type { DerivedInventory } from "./derive";
 import type { ChosenProcedure } from "./procedure";
 import type { Situation } from "./situation";
@@ -41,19 +42,25 @@ export function prepareRecovery(
     steps.push({ kind: "restore", on: firstEtcd, memberName, snapshot });
   }
   const of = brokenEtcd.filter((host) => host !== firstEtcd);
-  if (of.length > 0) steps.push({ kind: "deleteCertificates", on: firstEtcd, of });
+  if (of.length > 0 && !situation.isStacked) steps.push({ kind: "deleteCertificates", on: firstEtcd, of });
   steps.push({ kind: "deleteNodes", hosts: [...new Set([...derived.etcd, ...derived.controlPlane])] });
   const servers = situation.controlPlaneHosts.filter((host) => !situation.brokenControlPlane.includes(host));
-  if (servers.length > 0) steps.push({ kind: "repointEndpoint", hosts: servers, withRestart: !hasQuorum });
+  if (servers.length > 0)
+    steps.push({ kind: "repointEndpoint", hosts: servers, withRestart: !hasQuorum || situation.isRestoredFirst });
   return steps;
 }
 
 function removalSteps(situation: Situation, derived: DerivedInventory, via: string): readonly PreparationStep[] {
   return situation.brokenEtcd.flatMap((host): readonly PreparationStep[] => {
     const facts = factsOf(situation.facts, host);
-    // Nothing to remove if the observation shows that the host has no member.
-    if (facts !== undefined && facts.member === undefined) return [];
+    if (!mayHaveMember(situation, host)) return [];
     const memberName = derived.names.before.get(host) ?? host;
     return [{ kind: "removeMember", via, memberName, memberId: facts?.member?.id }];
   });
+}
+
+/** The preflight decides what is removed. Without this step, the move of the certificates carries that task. */
+export function mayHaveMember({ facts, isStacked }: Situation, host: string): boolean {
+  const seen = factsOf(facts, host);
+  return seen === undefined || seen.member !== undefined || isStacked;
 }

@@ -14,7 +14,7 @@ export interface ChosenProcedure {
 export function chooseProcedure(situation: Situation): ChosenProcedure | Violation {
   const { brokenEtcd, etcdHosts, hasQuorum, request } = situation;
   const survivors = etcdHosts.filter((host) => !brokenEtcd.includes(host));
-  if (hasQuorum) {
+  if (hasQuorum && !situation.isRestoredFirst) {
     const [firstEtcd] = survivors;
     const isDone = (request.attempt ?? 0) > 0 && situation.facts !== undefined;
     // guard: recovery-restore-over-quorum
@@ -30,6 +30,7 @@ export function chooseProcedure(situation: Situation): ChosenProcedure | Violati
   }
   const firstEtcd = chooseFirst(situation, survivors);
   if (typeof firstEtcd !== "string") return firstEtcd;
+  if (situation.isRestoredFirst) return { procedure: { kind: "restore-then-join" }, firstEtcd };
   const because =
     "kubespray's own restore deletes the data directory first, and then fails on a mount point, on a blank host and with etcd 3.6.";
   return { procedure: { kind: "restore-by-quorate", because }, firstEtcd };
@@ -51,11 +52,15 @@ function chooseFirst(situation: Situation, survivors: readonly string[]): string
     case "none": {
       const advice =
         survivors.length === 0 ? "" : `, or restore from a survivor with --survivor ${best ?? survivors[0]}`;
+      const check =
+        situation.isStacked && situation.facts === undefined
+          ? "; a broken control plane counts as a lost member here, so check the quorum with --observe first"
+          : "";
       const survived = survivors.length === 0 ? "none survived" : `only ${survivors.join(", ")} survived`;
       return {
         code: "data-source-missing",
         message: `etcd has no quorum (of ${situation.etcdHosts.length} hosts, ${survived}), and no restore source was specified`,
-        smallestChange: `specify a snapshot with --snapshot FILE${advice}`,
+        smallestChange: `specify a snapshot with --snapshot FILE${advice}${check}`,
       };
     }
     case "snapshot":

@@ -4,40 +4,46 @@
 import { type Advice, advice, quorate } from "../../core/advice";
 import { type Finding, note } from "../../core/finding";
 import { majorityOf } from "../../core/majority";
-import type { InventoryVariable, Site } from "../inventory";
+import type { Site } from "../inventory";
 import { ansibleBoundOf, describeAnsibleBound } from "../read/ansible-bound";
+import { withDynamicGroups } from "../read/dynamic-groups";
 import { EffectiveVariables } from "../read/effective-variables";
 import { newestMinor, oldestMinor, type TagTraits, tagOf, tagTraits } from "../read/kubespray-version";
 import { extraVarsViolations, repetitionNotes, repetitionViolations } from "../read/repetitions";
 import { type EtcdFacts, factsOf, type KubesprayTree, type RecoveryRequest, type Violation } from "../recovery";
 import { eventsAdvice } from "../violation-codes";
 import { findBroken } from "./broken-hosts";
-import { controlPlaneGroupOf } from "./observed-control-plane";
+import { etcdOfSite, isTrue } from "./observed-control-plane";
 
 /** The state of a broken site. The recovery is derived from it and checked against it. */
 export type Situation = Readonly<NonNullable<ReturnType<typeof assessSituation>["situation"]>>;
 
 /** Assesses a site. If missing information or invalid input prevents a recovery, the result has violations but no `situation`. */
-export function assessSituation(site: Site, request: RecoveryRequest, facts: EtcdFacts | undefined) {
+export function assessSituation(given: Site, request: RecoveryRequest, facts: EtcdFacts | undefined) {
   const { tree } = request;
   if (tree === undefined || tree.major !== 2 || tree.minor < oldestMinor)
     return { violations: [versionViolation(tree)] };
   const traits = tagTraits(tree);
+  const site = withDynamicGroups(given, tree);
   const variables = new EffectiveVariables(site);
-  const etcdHosts = variables.tree.hostsOf("etcd");
-  const controlPlaneHosts = variables.tree.hostsOf(controlPlaneGroupOf(variables, traits.controlPlaneGroup));
+  const { deployment, etcdHosts } = etcdOfSite(variables, traits.controlPlaneGroup);
+  const isStacked = deployment === "kubeadm";
+  const controlPlaneHosts = variables.tree.hostsOf(traits.controlPlaneGroup);
   const moved = movedHosts(variables, traits);
   // If hosts were moved to a broken_* group, report only that. Any other problem with the groups would be a consequence of the move.
   if (moved.length > 0) return { violations: moved };
   const violations = [
     ...groupViolations(site, variables, etcdHosts, controlPlaneHosts, traits),
     ...repetitionViolations(site.inventory.repetitions),
-    ...kubeadmViolations(variables, etcdHosts, facts),
+    ...kubeadmViolations(variables, etcdHosts, isStacked, facts),
     ...extraVarsViolations(site.extraVars, request.source),
   ];
   if (etcdHosts.length === 0 || controlPlaneHosts.length === 0) return { violations };
 
-  const broken = findBroken(site, request, facts, etcdHosts, controlPlaneHosts);
+  const found = findBroken(site, request, facts, etcdHosts, controlPlaneHosts);
+  // `kubeadm join` builds a member and its control plane together.
+  const either = etcdHosts.filter((host) => found.etcd.includes(host) || found.controlPlane.includes(host));
+  const broken = isStacked ? { ...found, etcd: either, controlPlane: either } : found;
   violations.push(...broken.violations, ...eventsViolations(variables, broken.etcd));
   const survivors = etcdHosts.length - broken.etcd.length;
   const isMajority = survivors >= majorityOf(etcdHosts.length);
@@ -46,6 +52,8 @@ export function assessSituation(site: Site, request: RecoveryRequest, facts: Etc
   // guard: recovery-in-unsafe-cluster-state
   if (facts !== undefined && !hasQuorum && !isRestorable) return { violations: [...violations, refusedVerdict(facts)] };
   if (broken.violations.length > 0) return { violations };
+  // guard: kubeadm-etcd-without-survivor
+  if (isStacked && survivors === 0) return { violations: [...violations, withoutSurvivor] };
   const notes: Finding[] = [];
   if (tree.minor > newestMinor) {
     notes.push(
@@ -75,6 +83,10 @@ export function assessSituation(site: Site, request: RecoveryRequest, facts: Etc
     );
   }
   notes.push(...broken.notes);
+  if (isStacked && found.etcd.join() !== found.controlPlane.join()) {
+    const text = `kubeadm builds a member and its control plane together, so both are rebuilt on ${either.join(", ")}.`;
+    notes.push(note("stacked-hosts-rebuilt", "etcd", text));
+  }
   if (facts === undefined) {
     notes.push(
       note(
@@ -89,8 +101,16 @@ export function assessSituation(site: Site, request: RecoveryRequest, facts: Etc
     site,
     request,
     tree,
-    /** Maps each replaced host to its replacement. */
-    renamed: new Map(request.replacements.map(({ oldHost, newHost }) => [oldHost, newHost])),
+    /** Maps each host that is replaced under another name to that name. */
+    renamed: new Map(
+      request.replacements.flatMap(({ oldHost, newHost }) =>
+        oldHost === newHost ? [] : [[oldHost, newHost] as const],
+      ),
+    ),
+    /** True if kubeadm runs etcd. */
+    isStacked,
+    /** True if `quorate restore` must regain the quorum before the playbooks run. They then see a cluster with quorum. */
+    isRestoredFirst: isStacked && !hasQuorum,
     facts,
     traits,
     variables,
@@ -99,7 +119,7 @@ export function assessSituation(site: Site, request: RecoveryRequest, facts: Etc
     controlPlaneHosts,
     brokenEtcd: broken.etcd,
     brokenControlPlane: broken.controlPlane,
-    hasQuorum,
+    hasQuorum: hasQuorum || isStacked,
     notes,
   };
   return { situation, violations };
@@ -111,10 +131,6 @@ function eventsViolations(variables: EffectiveVariables, brokenEtcd: readonly st
   if (setting === undefined) return [];
   const message = "the site has a separate etcd-events cluster, which kubespray does not recover";
   return [{ code: "etcd-events", message, smallestChange: eventsAdvice, position: setting.position }];
-}
-
-function isTrue(variable: InventoryVariable | undefined): boolean {
-  return /^(?:true|yes|on|1)$/i.test(String(variable?.value));
 }
 
 function versionViolation(tree: KubesprayTree | undefined): Violation {
@@ -189,7 +205,7 @@ function groupViolations(
     violations.push({
       code: "etcd-group-missing",
       message: `${path} has no hosts in group etcd`,
-      smallestChange: advice`list the etcd hosts under [etcd]; if kubeadm manages etcd, use ${quorate("preview")} instead`,
+      smallestChange: "list the etcd hosts under [etcd]; if kubeadm runs etcd, set etcd_deployment_type: kubeadm",
       position,
     });
   } else if (etcdHosts.length % 2 === 0) {
@@ -234,23 +250,26 @@ function movedHosts({ tree }: EffectiveVariables, traits: TagTraits): readonly V
   });
 }
 
+const withoutSurvivor: Violation = {
+  code: "kubeadm-etcd",
+  message: "kubeadm runs etcd, and no control-plane host is left on which its data could be restored",
+  smallestChange: advice`install the hosts with cluster.yml --limit kube_control_plane, then put a backup's data and keys back with ${quorate("restore", "--files", "replace")}`,
+};
+
 function kubeadmViolations(
-  variables: EffectiveVariables,
+  { tree }: EffectiveVariables,
   etcdHosts: readonly string[],
+  isStacked: boolean,
   facts: EtcdFacts | undefined,
 ): readonly Violation[] {
-  const host = etcdHosts.find(
-    (name) =>
-      variables.winning(name, "etcd_deployment_type")?.value === "kubeadm" ||
-      isTrue(variables.winning(name, "etcd_kubeadm_enabled")) ||
-      factsOf(facts, name)?.deployment === "kubeadm",
-  );
-  if (host === undefined) return [];
-  return [
-    {
-      code: "kubeadm-etcd",
-      message: `etcd on '${host}' is managed by kubeadm, so kubespray's recovery playbook would skip it`,
-      smallestChange: advice`run ${quorate("preview")} for a plan that replaces the member step by step`,
-    },
-  ];
+  const code = "kubeadm-etcd";
+  const seen = etcdHosts.find((host) => factsOf(facts, host)?.deployment === "kubeadm");
+  if (!isStacked && seen !== undefined) {
+    const message = `kubeadm runs etcd on '${seen}', but the inventory does not say so`;
+    return [{ code, message, smallestChange: "set etcd_deployment_type: kubeadm, or pass it with --extra-vars" }];
+  }
+  const other = isStacked ? tree.hostsOf("etcd").find((host) => !etcdHosts.includes(host)) : undefined;
+  if (other === undefined) return [];
+  const message = `kubeadm runs etcd on the control-plane hosts only, but [etcd] lists '${other}'`;
+  return [{ code, message, smallestChange: "list exactly the control-plane hosts in [etcd]" }];
 }

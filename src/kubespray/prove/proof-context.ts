@@ -5,11 +5,12 @@ import type { DerivedInventory } from "../derive/derive";
 import type { ChosenProcedure } from "../derive/procedure";
 import type { Situation } from "../derive/situation";
 import type { Inventory, InventoryVariable, SourcePosition } from "../inventory";
+import type { PreparationStep } from "../preparation-step";
 import { EffectiveVariables } from "../read/effective-variables";
 import { isSameValue } from "../read/inventory-builder";
 import { parseIniInventory } from "../read/parse-ini";
 import { parseYamlInventory } from "../read/parse-yaml";
-import type { EvidenceLine, PreparationStep, ProvenRule, VariableChange, Violation } from "../recovery";
+import type { EvidenceLine, ProvenRule, VariableChange, Violation } from "../recovery";
 import type { RecoveryCommand } from "../text/command";
 
 /** The data that a rule may inspect. */

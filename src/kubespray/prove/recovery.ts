@@ -2,9 +2,11 @@
 // all rule violations. Does not read or write any of the site's files: the caller passes in their content and writes the result.
 
 import { isRecoveryError } from "../../core/errors";
+import { knownFields } from "../../core/known-fields";
+import { findRoleHarms, withBrokenGroups, withKeptNames, workBeforeRole } from "../derive/broken-groups";
 import { liveChecks, uncheckedSubjects } from "../derive/coverage";
 import { deriveInventory } from "../derive/derive";
-import { followUpWork, recoveryNotes } from "../derive/notes";
+import { recoveryNotes } from "../derive/notes";
 import { prepareRecovery } from "../derive/preparation";
 import { chooseProcedure } from "../derive/procedure";
 import { assessSituation } from "../derive/situation";
@@ -17,12 +19,15 @@ import type {
   RecoveryRequest,
   RecoveryResult,
   RefusedRecovery,
+  RenderedFile,
   Violation,
 } from "../recovery";
-import { recoveryCommand } from "../text/command";
+import { type RecoveryCommand, recoveryCommand } from "../text/command";
+import { followUpWork, patchName } from "../text/follow-up";
 import { renderInventory, renderInventoryTemplate } from "../text/inventory";
 import { renderPlaybooks } from "../text/playbooks";
 import { renderProof, renderRecover } from "../text/recovery-files";
+import { firstRestore } from "../text/survivors";
 import type { Derivation } from "./proof-context";
 import { contextOf } from "./proof-context";
 import { etcdRules } from "./rules/etcd";
@@ -34,6 +39,9 @@ export function deriveRecovery(site: Site, request: RecoveryRequest, facts: Etcd
   const derivation = derive(site, request, facts);
   if (derivation.kind === "refused") return derivation;
   const { situation, chosen, derived, command, preparation, texts } = derivation;
+  // The operator gets a command with absolute paths, which works outside recover.sh.
+  const outside = recoveryCommand({ ...situation, request: { ...situation.request, program: undefined } });
+  if (request.withBrokenGroups === true) return stockRecovery(derivation, outside);
   const outcome = checkRules(derivation, texts);
   // guard: recovery-with-failed-proof
   if (outcome.violations.length > 0) return refused(outcome.violations);
@@ -45,13 +53,41 @@ export function deriveRecovery(site: Site, request: RecoveryRequest, facts: Etcd
     preparation,
     changes: outcome.changes,
     notes: recoveryNotes(situation, chosen, derived).map(({ cause }) => cause),
-    followUp: followUpWork(situation, derived),
+    followUp: followUpWork(situation, derived).tasks,
   };
-  const all = new Map(texts).set("PROOF.md", renderProof(situation, proof, command));
-  const files = [...all].map(([path, text]) => ({ path, text, isExecutable: path === "recover.sh" }));
-  // The operator gets a command with absolute paths, which works outside recover.sh.
-  const { playbook } = recoveryCommand({ ...situation, request: { ...situation.request, program: undefined } }, chosen);
-  return { kind: "proven", files, proof, command: playbook };
+  const restoreCommand = firstRestore(situation)?.command;
+  const files = filesOf(new Map(texts).set("PROOF.md", renderProof(situation, proof, command, restoreCommand)));
+  return { kind: "proven", files, proof, command: outside.playbook, ...knownFields({ restoreCommand }) };
+}
+
+function filesOf(texts: ReadonlyMap<string, string>): readonly RenderedFile[] {
+  return [...texts].map(([path, text]) => ({ path, text, isExecutable: path === "recover.sh" }));
+}
+
+/** Returns only the inventory with filled broken groups, its variables and its command. */
+function stockRecovery(
+  { situation, derived, inventoryPath, texts }: Derivation,
+  command: RecoveryCommand,
+): RecoveryResult {
+  const harms = findRoleHarms(situation, derived);
+  if (harms.length > 0) return refused(harms);
+  const checked =
+    situation.facts === undefined ? "Nothing was checked live" : "Only the broken hosts were determined live";
+  const proof: Proof = {
+    procedure: { kind: "broken-groups" },
+    rules: [],
+    liveChecks: [],
+    notChecked: [`${checked}, and nothing checks the hosts before the playbook deletes their data, or after it.`],
+    preparation: [],
+    changes: [],
+    notes: workBeforeRole(situation, derived),
+    followUp: followUpWork(situation, withKeptNames(situation, derived)).tasks,
+  };
+  const kept = ["recovery-vars.yml", ...(situation.site.variablesSources ?? [])];
+  const files = new Map([...texts].filter(([path]) => kept.includes(path)))
+    .set(inventoryPath, renderInventory(withBrokenGroups(situation, derived)))
+    .set("PROOF.md", renderProof(situation, proof, command));
+  return { kind: "proven", files: filesOf(files), proof, command: command.playbook };
 }
 
 /**
@@ -84,14 +120,18 @@ function derive(site: Site, request: RecoveryRequest, facts: EtcdFacts | undefin
   const derived = deriveInventory(situation, chosen);
   const all = [...violations, ...derived.violations];
   if (all.length > 0) return refused(all);
-  const command = recoveryCommand(situation, chosen);
+  const command = recoveryCommand(situation);
+  const { tasks, patch } = followUpWork(situation, derived);
   const preparation = prepareRecovery(situation, chosen, derived);
   const inventoryPath = inventoryFileName(site.inventory.format);
   const texts = new Map([
     [inventoryPath, renderInventory(derived.inventory)],
     ...renderPlaybooks(situation, derived, preparation),
-    ["recover.sh", renderRecover(situation, chosen, command, followUpWork(situation, derived))],
+    ["recover.sh", renderRecover(situation, chosen, command, tasks)],
   ]);
+  if (patch !== undefined) texts.set(patchName, patch.text);
+  const restore = firstRestore(situation);
+  if (restore !== undefined) texts.set(restore.path, renderInventory(restore.inventory));
   if (command.variables.length > 0)
     texts.set("recovery-vars.yml", renderInventoryTemplate("recovery-vars.yml.hbs", command));
   for (const path of site.variablesSources ?? [])

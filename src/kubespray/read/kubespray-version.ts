@@ -20,6 +20,8 @@ export function tagTraits({ minor }: KubesprayTree) {
     /** True if the etcd role reads main_access_ip before any task has set it. */
     needsMainAddresses: minor >= 28,
     defaultsRole: minor >= 28 ? "kubespray_defaults" : "kubespray-defaults",
+    /** True if the workers get etcd certificates only for some network plugins. */
+    hasOptionalWorkerKeys: minor >= 20,
     /** True if every Ansible version that this release accepts has the `timeout` keyword, which came with 2.10. */
     hasTaskTimeout: minor >= 20,
   };

@@ -7,7 +7,7 @@ import { type FileText, type Parser, type ParserInput, parseBounded } from "../.
 import { inputError } from "../../core/errors";
 import { limits } from "../../core/limits";
 import { encodingOf, readUserBytes } from "../../core/user-file";
-import type { Inventory, Site, VariablesFile } from "../inventory";
+import type { Inventory, InventoryText, Site, VariablesFile } from "../inventory";
 import { GroupTree } from "./group-tree";
 import { InventoryBuilder } from "./inventory-builder";
 import { type InventoryFile, isDirectory, listInventoryFiles } from "./inventory-sources";
@@ -20,10 +20,6 @@ export interface ExtraVarsOption {
   readonly paths: readonly string[];
   /** The playbook's working directory, used to resolve relative paths. Defaults to the current directory. */
   readonly playbookFolder: string | undefined;
-}
-
-interface InventoryText extends FileText {
-  readonly format: Inventory["format"];
 }
 
 /** A group_vars or host_vars file that has not been parsed yet. */
@@ -52,7 +48,7 @@ export const variablesParser: Parser<ParserInput, readonly VariablesFile["variab
  */
 export function readSite(source: string | readonly string[], extraVars: ExtraVarsOption): Site {
   const sources = [source].flat();
-  const inventory = readInventory(sources);
+  const { inventory, texts } = readInventoryFiles(sources);
   const layers = variablesLayers(sources);
   const variablesTexts = layers.flatMap(({ directory, copy }, layer) => {
     const files = [...readVariablesFiles(directory, "group"), ...readVariablesFiles(directory, "host")];
@@ -64,6 +60,8 @@ export function readSite(source: string | readonly string[], extraVars: ExtraVar
   });
   return {
     inventory,
+    sources: sources.map((path) => resolve(path)),
+    inventoryTexts: texts,
     variablesFiles: variablesTexts.map(({ source: _source, ...file }, index) => ({
       ...file,
       variables: variables[index],
@@ -80,12 +78,19 @@ export function readSite(source: string | readonly string[], extraVars: ExtraVar
  * define no etcd hosts.
  */
 export function readInventory(source: string | readonly string[]): Inventory {
-  const sources = [source].flat();
+  return readInventoryFiles([source].flat()).inventory;
+}
+
+function readInventoryFiles(sources: readonly string[]) {
   const files = listInventoryFiles(sources);
   const iniFiles = files.filter(({ path, isFound }) => isFound && path.endsWith(".ini"));
-  const read = (chosen: readonly InventoryFile[]) =>
-    parseBounded(inventoryParser, { sources, files: loadFiles(chosen) });
-  return withIniFiles(read(files.filter((file) => !iniFiles.includes(file))), iniFiles, () => read(files));
+  let texts: readonly InventoryText[] = [];
+  const read = (chosen: readonly InventoryFile[]) => {
+    texts = loadFiles(chosen);
+    return parseBounded(inventoryParser, { sources, files: texts });
+  };
+  const inventory = withIniFiles(read(files.filter((file) => !iniFiles.includes(file))), iniFiles, () => read(files));
+  return { inventory, texts };
 }
 
 function withIniFiles(others: Inventory, iniFiles: readonly InventoryFile[], readAll: () => Inventory): Inventory {
@@ -113,7 +118,7 @@ function loadFiles(files: readonly InventoryFile[]): readonly InventoryText[] {
 }
 
 /** Merges inventory files. The result is INI if all files are INI. Otherwise it is YAML, which can represent every value. */
-function mergeFiles(sources: readonly string[], texts: readonly InventoryText[]): Inventory {
+export function mergeFiles(sources: readonly string[], texts: readonly InventoryText[]): Inventory {
   const builder = new InventoryBuilder(sources);
   for (const { path, text, format } of texts)
     (format === "ini" ? addIniInventory : addYamlInventory)(builder, path, text);

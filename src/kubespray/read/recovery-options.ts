@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve, sep } from "node:path";
 import { inputError } from "../../core/errors";
 import { readUserText } from "../../core/user-file";
-import { inventoryFileName } from "../inventory";
+import { inventoryFileName, type Site } from "../inventory";
 import type { DataSource, EtcdFacts, HostReplacement, KubesprayTree, RecoveryRequest } from "../recovery";
 import { type BackupChoice, decryptedPki, decryptedSnapshot, suppliesSnapshot, usesBackup } from "./backup-choice";
 import { parseFacts } from "./facts-file";
@@ -42,6 +42,7 @@ export interface RecoveryOptions
   /** Path of a file with observed facts. */
   readonly facts?: string | undefined;
   readonly followUp?: boolean | undefined;
+  readonly brokenGroups?: boolean | undefined;
 }
 
 /** The recovery options, with all referenced files loaded. */
@@ -63,7 +64,11 @@ export function loadRecoveryOptions(order: RecoveryOptions) {
   const sources = order.inventory.map(from);
   const folder = resolve(from(order.output));
   refuseOutputInSource(folder, sources);
-  const site = readSite(sources, { paths: extraVars, playbookFolder: tree?.directory });
+  const read = readSite(sources, { paths: extraVars, playbookFolder: tree?.directory });
+  const isRelocated = order.inventoryAs !== undefined;
+  // Otherwise kubespray finds the credentials and patches in the site's own directory.
+  const copies = read.copies?.filter(({ to }) => isRelocated || to.endsWith("_vars")) ?? [];
+  const site: Site = { ...read, copies };
   const inventoryAs = order.inventoryAs ?? join(folder, inventoryFileName(site.inventory.format));
   const { flavor, brokenEtcd, brokenControlPlane, attempt } = order;
   const snapshot = suppliesSnapshot(order) ? join(folder, decryptedSnapshot) : absolute(order.snapshot);
@@ -79,6 +84,8 @@ export function loadRecoveryOptions(order: RecoveryOptions) {
     inventoryAs,
     recoveryVarsAs: join(dirname(inventoryAs), "recovery-vars.yml"),
     pkiBackup: absolute(order.pkiBackup) ?? (usesBackup(order) ? join(folder, decryptedPki) : undefined),
+    isRelocated,
+    withBrokenGroups: order.brokenGroups,
     withFollowUp: order.followUp === true,
     ansible: absolute(order.ansible),
     program: order.isInProgram === true ? locateProgram(resolve(from(".")), order.output, declared) : undefined,

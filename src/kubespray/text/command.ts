@@ -1,10 +1,11 @@
 // Builds a recovery's ansible-playbook commands and their extra variables.
 
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { quoteWord } from "../../core/quote";
-import type { ChosenProcedure } from "../derive/procedure";
 import type { Situation } from "../derive/situation";
+import type { InventoryHost, Site } from "../inventory";
 import { playbookNames } from "../read/kubespray-tree";
+import type { RecoveryRequest } from "../recovery";
 import { fromProgram, pathWord } from "./program-paths";
 
 /** Retries for joining a member. kubespray's default of 4 is too low when a member must copy data first. */
@@ -14,28 +15,35 @@ const etcdRetries = 10;
 export type RecoveryCommand = Readonly<ReturnType<typeof recoveryCommand>>;
 
 /** Builds the commands. */
-export function recoveryCommand({ request, site, traits }: Situation, { procedure }: ChosenProcedure) {
-  const { program } = request;
+export function recoveryCommand({ request, site, traits, hasQuorum, isStacked, controlPlaneHosts }: Situation) {
+  const { program, source } = request;
   const isTaco = request.flavor === "taco";
-  // tacoplay's documented command names the snapshot. The playbook ignores it, because [broken_etcd] is empty.
-  const isRestored = isTaco && procedure.kind === "restore-by-quorate" && request.source.kind === "snapshot";
-  const variables = [
-    ...(isRestored
-      ? [{ name: "etcd_snapshot", value: fromProgram(program, request.source.path) ?? request.source.path }]
-      : []),
+  // tacoplay's documented command names the snapshot. The playbook reads it only if [broken_etcd] lists a host.
+  const snapshot = (isTaco || request.withBrokenGroups) && !hasQuorum && source.kind === "snapshot" ? source.path : "";
+  const documented = [
+    ...(snapshot === ""
+      ? []
+      : [
+          {
+            name: "etcd_snapshot",
+            value: (request.withBrokenGroups ? undefined : fromProgram(program, snapshot)) ?? snapshot,
+          },
+        ]),
     { name: "etcd_retries", value: etcdRetries },
   ];
+  const variables = [...(isTaco ? [] : documented), ...siteDirectories(request, site, controlPlaneHosts[0])];
   const base = ["ansible-playbook", "-b"];
   for (const path of site.variablesSources ?? [])
     base.push("-i", pathWord(program, join(dirname(request.inventoryAs), path)));
   base.push("-i", pathWord(program, request.inventoryAs));
   for (const file of site.extraVars) base.push("-e", pathWord(program, file.path, "@"));
-  if (!isTaco) base.push("-e", pathWord(program, request.recoveryVarsAs, "@"));
-  const recovery = request.tree?.playbook ?? playbookNames[request.flavor][0];
+  if (variables.length > 0) base.push("-e", pathWord(program, request.recoveryVarsAs, "@"));
   const followUp = isTaco ? "kubespray/cluster.yml" : "cluster.yml";
+  // The recovery playbook adds nothing if kubeadm runs etcd, and would point each API server away from its local member.
+  const recovery = isStacked ? followUp : (request.tree?.playbook ?? playbookNames[request.flavor][0]);
   const playbook = [...base, quoteWord(recovery)];
   playbook.push("--limit", quoteWord(`etcd,${traits.controlPlaneGroup}`));
-  if (isTaco) playbook.push(...variables.flatMap(inlineVariable), "--skip-tags=external-provisioner");
+  if (isTaco) playbook.push(...documented.flatMap(inlineVariable), "--skip-tags=external-provisioner");
   return {
     /** The recovery playbook. */
     playbook: playbook.join(" "),
@@ -45,12 +53,32 @@ export function recoveryCommand({ request, site, traits }: Situation, { procedur
     followUp: [...base, followUp].join(" "),
     /** The paths of the kubespray playbooks to run, as passed to Ansible. */
     playbooks: [recovery, ...(request.withFollowUp ? [followUp] : [])],
-    /**
-     * The content of recovery-vars.yml. Empty for tacoplay (a set of playbooks that wraps kubespray), because tacoplay's documented
-     * procedure passes the variables on the command line.
-     */
-    variables: isTaco ? [] : variables,
+    /** The content of recovery-vars.yml. tacoplay's documented procedure passes its own variables on the command line. */
+    variables,
   };
+}
+
+/** Returns the directory that a host's `inventory_dir` names in the site, for an inventory in the recovery directory. */
+export function siteDirectoryOf({ program }: RecoveryRequest, { position }: InventoryHost): string {
+  const directory = dirname(resolve(position.file));
+  const inner = fromProgram(program, directory);
+  return inner === undefined ? directory : `{{ inventory_file | dirname }}/${program?.fromOutput}/${inner}`;
+}
+
+/** Keeps `inventory_dir` at the site, where its ssh keys, credentials and patches are. */
+function siteDirectories(request: RecoveryRequest, { inventory }: Site, first: string | undefined) {
+  const main = inventory.hosts.find(({ name }) => name === first);
+  if (main === undefined || request.isRelocated) return [];
+  const value = siteDirectoryOf(request, main);
+  const others = inventory.hosts
+    .map((host) => [host.name, siteDirectoryOf(request, host)] as const)
+    .filter(([, directory]) => directory !== value);
+  if (others.length === 0) return [{ name: "inventory_dir", value }];
+  return [
+    { name: "quorate_site", value },
+    { name: "quorate_other_sites", value: Object.fromEntries(others) },
+    { name: "inventory_dir", value: "{{ quorate_other_sites[inventory_hostname] | default(quorate_site) }}" },
+  ];
 }
 
 /** Ansible splits `-e name=value` like a shell command line, so values with special characters are passed as JSON. */

@@ -2,9 +2,11 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { hasAddress } from "../derive/broken-hosts";
 import type { DerivedInventory } from "../derive/derive";
 import type { Situation } from "../derive/situation";
-import type { PreparationStep, ProgramLocation } from "../recovery";
+import type { PreparationStep } from "../preparation-step";
+import type { ProgramLocation } from "../recovery";
 import { eventsAdvice } from "../violation-codes";
 import { renderInventoryTemplate, templateDirectory } from "./inventory";
 import { fromProgram } from "./program-paths";
@@ -19,8 +21,9 @@ export function renderPlaybooks(
   const { traits, renamed, hasQuorum } = situation;
   const { etcd, controlPlane, workers, nodes } = derived;
   const files = new Map<string, string>();
-  const render = (name: string, view: object) =>
-    files.set(name, renderInventoryTemplate(`${name}.hbs`, { ...view, hasTaskTimeout: traits.hasTaskTimeout }));
+  const common = { ...traits, defaultsRole: `${rolesOf(situation)}/${traits.defaultsRole}` };
+  const render = (name: string, view: object = {}) =>
+    files.set(name, renderInventoryTemplate(`${name}.hbs`, { ...view, ...common }));
   render("preflight.yml", {
     hosts: [...new Set([...etcd, ...controlPlane, ...renamed.keys(), ...workers])],
     groups: [
@@ -31,13 +34,16 @@ export function renderPlaybooks(
     ],
     names: etcd.map((host) => ({ host, name: derived.names.after.get(host) ?? host })),
   });
-  render("prepare.yml", { plays: playsOf(preparation) });
-  if (!hasQuorum) render("finish.yml", { hosts: etcd.slice(0, 1) });
+  render("prepare.yml", { plays: playsOf(preparation, workers.length > 0 && !situation.isStacked) });
+  for (const name of ["fetch-snapshot.yml", "upload-snapshot.yml"])
+    if (files.get("prepare.yml")?.includes(name)) render(name);
+  const first = { hosts: controlPlane.slice(0, 1) };
+  render("finish.yml", { restores: !hasQuorum, etcd: { hosts: etcd.slice(0, 1) }, first });
   render("verify.yml", {
     etcd: { hosts: etcd },
     controlPlane: { hosts: controlPlane },
     nodes: { hosts: nodes },
-    first: { hosts: controlPlane.slice(0, 1) },
+    first,
   });
   const used = [...[...files.values()].join().matchAll(/quorate_scripts: \[(.*)\]/g)];
   for (const name of new Set(["common", ...used.flatMap(([, names = ""]) => names.split(", "))])) {
@@ -45,6 +51,10 @@ export function renderPlaybooks(
     files.set(path, readFileSync(join(templateDirectory, path), "utf8"));
   }
   return render("settings.yml", settingsOf(planOf(situation, derived), situation.request.program));
+}
+
+function rolesOf({ request }: Situation): string {
+  return request.flavor === "taco" ? "kubespray/roles" : "roles";
 }
 
 /** A path in the project is stored relative to the recovery directory, and Ansible makes it absolute. */
@@ -63,7 +73,7 @@ function settingsOf(plan: Readonly<Record<string, string>>, program: ProgramLoca
 
 /** Returns the plan as shell variables. Broken hosts have the names of their replacements. */
 function planOf(situation: Situation, derived: DerivedInventory): Readonly<Record<string, string>> {
-  const { request, renamed, hasQuorum } = situation;
+  const { request, renamed, hasQuorum, isStacked, isRestoredFirst, variables } = situation;
   const current = (hosts: readonly string[]): string => hosts.map((host) => renamed.get(host) ?? host).join(" ");
   const replaced = (hosts: readonly string[]): string => hosts.filter((host) => renamed.has(host)).join(" ");
   return {
@@ -73,14 +83,20 @@ function planOf(situation: Situation, derived: DerivedInventory): Readonly<Recor
     BROKEN_ETCD: current(situation.brokenEtcd),
     BROKEN_CONTROL_PLANE: current(situation.brokenControlPlane),
     REPLACED_HOSTS: [...renamed.keys()].join(" "),
+    SUCCESSORS: [...renamed].map((pair) => pair.join("=")).join(" "),
+    SUCCEEDED_HOSTS: replaced(
+      request.replacements.flatMap(({ oldHost, address }) => (hasAddress(variables, oldHost, address) ? oldHost : [])),
+    ),
     REPLACED_ETCD: replaced(situation.etcdHosts),
     REPLACED_CONTROL_PLANE: replaced(situation.controlPlaneHosts),
     MEMBER_NAMES: [...derived.names.before].map(([host, name]) => `${host}=${name}`).join(" "),
+    STACKED: isStacked ? "yes" : "no",
+    RESTORE_FIRST: isRestoredFirst ? "yes" : "no",
     RESTORES: hasQuorum ? "no" : "yes",
     SNAPSHOT: !hasQuorum && request.source.kind === "snapshot" ? request.source.path : "",
     PKI_BACKUP: request.pkiBackup ?? "",
     FOLLOW_UP: request.withFollowUp ? "yes" : "no",
-    KUBESPRAY_ROLES: request.flavor === "taco" ? "kubespray/roles" : "roles",
+    KUBESPRAY_ROLES: rolesOf(situation),
     DEFAULTS_ROLE: situation.traits.defaultsRole,
     EVENTS_ADVICE: eventsAdvice,
     // Makes the files of a second recovery differ, so that KubesprayRecovery runs it.
@@ -89,7 +105,7 @@ function planOf(situation: Situation, derived: DerivedInventory): Readonly<Recor
 }
 
 /** Returns one play for each kind of step. */
-function playsOf(preparation: readonly PreparationStep[]): readonly object[] {
+function playsOf(preparation: readonly PreparationStep[], hasWorkerKeys: boolean): readonly object[] {
   const firstOfKind = preparation.filter((step, index) => preparation[index - 1]?.kind !== step.kind);
   const hasRemoval = preparation.some(({ kind }) => kind === "removeMember" || kind === "restore");
   return firstOfKind.map((step) => {
@@ -103,6 +119,7 @@ function playsOf(preparation: readonly PreparationStep[]): readonly object[] {
         cacheFacts: is("cacheFacts"),
         installEtcd: is("installEtcd"),
         placeKeys: is("placeEtcdCa") || is("placeKubernetesPki"),
+        placeWorkerKeys: is("placeEtcdCa") && hasWorkerKeys,
         stageRestore: is("stageRestore"),
         stopAndArchive: is("stopAndArchive"),
         resetControlPlane: is("resetControlPlane"),

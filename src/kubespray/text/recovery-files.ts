@@ -7,13 +7,15 @@ import { mapStrings } from "../../core/json";
 import type { ChosenProcedure } from "../derive/procedure";
 import type { Situation } from "../derive/situation";
 import { inventoryFileName } from "../inventory";
+import type { PreparationStep } from "../preparation-step";
 import { ansibleBoundOf, describeAnsibleBound } from "../read/ansible-bound";
 import { versionCheckPlaybook } from "../read/kubespray-tree";
 import { tagOf } from "../read/kubespray-version";
-import type { PreparationStep, Procedure, Proof } from "../recovery";
+import type { Procedure, Proof } from "../recovery";
 import type { RecoveryCommand } from "./command";
 import { renderInventoryTemplate } from "./inventory";
 import { pathWord, withRelativePaths } from "./program-paths";
+import { afterFirstRestore } from "./survivors";
 
 /** Describes a step for the operator. */
 export function describeStep(step: PreparationStep): string {
@@ -45,7 +47,7 @@ export function describeStep(step: PreparationStep): string {
     case "resetControlPlane":
       return `Stop the kubelet and the control plane on ${step.hosts.join(", ")}, and move kubeadm's files aside`;
     case "deleteNodes":
-      return "Delete the Node objects of the hosts that join again or are replaced";
+      return "Save the labels and taints of the hosts that join again or are replaced, and delete their Node objects";
     case "repointEndpoint": {
       const restart = step.withRestart ? `, and restart the control plane on ${step.hosts.join(", ")}` : "";
       return `Point kubeconfigs and ConfigMaps that name a lost host to ${step.hosts[0]}${restart}`;
@@ -74,7 +76,6 @@ export function renderRecover(
     ansibleRule: describeAnsibleBound(tree),
     snapshot: !hasQuorum && request.source.kind === "snapshot" ? word(request.source.path) : "",
     pkiBackup: word(request.pkiBackup),
-    restores: !hasQuorum,
     remaining: remaining.map((text) => withRelativePaths(request.program, text)),
     ownFiles: ownFiles(situation, command)
       .filter(({ path }) => isAbsolute(path))
@@ -98,6 +99,9 @@ const procedureDescriptions: Readonly<Record<Procedure["kind"], string>> = {
   "control-plane-only": "etcd is healthy, so only control-plane nodes are rebuilt",
   "replace-members": "etcd has quorum, so the broken members are replaced",
   "restore-by-quorate": "quorum is lost, so quorate restores one etcd member and the playbook adds the others",
+  "restore-then-join":
+    "quorum is lost, so `quorate restore` rebuilds etcd on the survivors, and the other hosts join it",
+  "broken-groups": "kubespray's own role recovers the hosts in its broken groups",
 };
 
 /** Returns a one-line description of the procedure. */
@@ -107,6 +111,7 @@ export function describeProcedure({ kind }: Procedure): string {
 
 /** Returns the lines that say what the rules did not check. */
 export function describeCoverage({ liveChecks, notChecked }: Proof): readonly string[] {
+  if (liveChecks.length === 0) return notChecked;
   return [
     "Still to check on the live hosts (recover.sh does this first; --preflight does only this):",
     ...liveChecks.map((text) => `  - ${text}`),
@@ -116,7 +121,7 @@ export function describeCoverage({ liveChecks, notChecked }: Proof): readonly st
 }
 
 /** Renders PROOF.md. */
-export function renderProof(situation: Situation, proof: Proof, command: RecoveryCommand): string {
+export function renderProof(situation: Situation, proof: Proof, command: RecoveryCommand, restoreCommand = ""): string {
   const { procedure } = proof;
   const { program } = situation.request;
   const view = {
@@ -125,6 +130,8 @@ export function renderProof(situation: Situation, proof: Proof, command: Recover
     procedureBecause: procedure.kind === "restore-by-quorate" ? procedure.because : "",
     original: situation.site.inventory.path,
     version: tagOf(situation.tree),
+    restoreCommand,
+    afterFirstRestore,
     command: command.playbook,
     rules: proof.rules,
     liveChecks: proof.liveChecks,
@@ -139,7 +146,7 @@ export function renderProof(situation: Situation, proof: Proof, command: Recover
     followUp: proof.followUp,
   };
   return renderInventoryTemplate(
-    "PROOF.md.hbs",
+    procedure.kind === "broken-groups" ? "PROOF-broken-groups.md.hbs" : "PROOF.md.hbs",
     mapStrings(view, (text) => withRelativePaths(program, text)) as object,
   );
 }

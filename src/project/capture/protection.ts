@@ -27,7 +27,7 @@ interface Protection {
   readonly notes: readonly string[];
 }
 
-const renewal = certificatesDeclarationSchema.parse({});
+export const renewal = certificatesDeclarationSchema.parse({});
 
 /** Observes the healthy nodes once more, because the search for files starts from the discovered pods, services and etcd. */
 export async function captureProtection(

@@ -33,7 +33,7 @@ const replacementSchema = z
     newHost: z.string().min(1).describe("The name of the new host."),
     address: z.string().min(1).describe("The address of the new host."),
   })
-  .meta({ id: "HostReplacement", description: "A host that replaces another host under a new name." });
+  .meta({ id: "HostReplacement", description: "A host that replaces another host." });
 
 export const recoveryInventorySchema = z
   .strictObject({
@@ -67,7 +67,10 @@ export const recoveryInventorySchema = z
     brokenControlPlane: hostNames
       .optional()
       .describe("Hosts whose control plane is broken. Default: the hosts found by `facts` or `observe`."),
-    replacements: z.array(replacementSchema).default([]).describe("Hosts that replace other hosts under new names."),
+    replacements: z
+      .array(replacementSchema)
+      .default([])
+      .describe("Hosts that replace other hosts, with another name, another address or both."),
     snapshot: filePath.optional().describe("If quorum is lost, opts in to restoring this snapshot."),
     sourceSurvivor: z
       .string()
@@ -139,6 +142,12 @@ export const recoveryInventorySchema = z
         "The ansible-playbook that will be used. Rejected if the kubespray tag does not support its version. Default: the version is checked at run time.",
       ),
     followUp: z.boolean().default(false).describe("Run cluster.yml on all hosts (without `--limit`) afterwards."),
+    brokenGroups: z
+      .boolean()
+      .optional()
+      .describe(
+        "Write only an inventory with `[broken_etcd]` filled in, for kubespray's own procedure. Nothing checks the hosts, and it cannot be run from here. Default: false.",
+      ),
     // Users never set this field. A Pulumi read (refresh) fills it, so that anything that fails verification shows as a difference.
     unproven: z.strictObject({}).default({}).meta({ previewOnly: true }),
   })
@@ -159,6 +168,8 @@ export const recoveryInventorySchema = z
         "kubesprayVersion",
         "is required unless kubesprayDirectory is set, because the playbook differs between versions",
       );
+    if (order.brokenGroups === true && order.followUp)
+      refuse("followUp", "cannot be combined with brokenGroups, which writes no script");
     if (order.observe && order.facts !== undefined)
       refuse("facts", "cannot be combined with observe: either observe the hosts or provide the facts");
     if (order.sshConfig !== undefined && !order.observe)

@@ -10,6 +10,7 @@ import { diffProperties } from "../../core/property-diff";
 import { isResumable, setAsideStarted } from "../../kubespray/derive/earlier-recovery";
 import type { RecoveryResult } from "../../kubespray/recovery";
 import { describeCoverage, describeProcedure, describeStep } from "../../kubespray/text/recovery-files";
+import { afterFirstRestore } from "../../kubespray/text/survivors";
 import { diffDecrypted, readSourceRecord, removeDecrypted } from "../../kubespray/write/decrypted-copies";
 import { checkOutputDirectory, writeRecovery } from "../../kubespray/write/write-recovery";
 import { diffWrittenRecovery, digestOf, findSafetyDefect, type Unproven } from "../../kubespray/write/written-recovery";
@@ -237,7 +238,7 @@ function outputsOf(
 ): JsonObject {
   const common = { ...inputs, unproven: {}, ...locationOutputs(recorded, programFolder, folder), ansibleRequirement };
   if (isWhole) return { ...common, script: "", procedure: "nothing is broken", command: "", digest: nothingToRecover };
-  const script = join(folder, "recover.sh");
+  const script = inputs.brokenGroups === true ? "" : join(folder, "recover.sh");
   if (isKept) {
     const { procedure = "", command = "", digest = "" } = recorded;
     return { ...common, script, procedure, command, digest };
@@ -253,9 +254,10 @@ function outputsOf(
   };
 }
 
-function renderProof(folder: string, { proof, command }: Proven): string {
+function renderProof(folder: string, { proof, command, restoreCommand }: Proven): string {
   return [
     `plan: ${describeProcedure(proof.procedure)}`,
+    ...(restoreCommand === undefined ? [] : [`first regain the quorum: ${restoreCommand}`, `  ${afterFirstRestore}`]),
     "checked in the inventory:",
     ...proof.rules.map(
       ({ rule, status, because }) => `  ${status === "met" ? "met" : "not needed"}  ${rule}: ${because}`,

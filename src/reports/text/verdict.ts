@@ -3,10 +3,9 @@
 import { countText } from "../../core/count";
 import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../../core/inconclusive-codes";
 import { outdatedVerdict } from "../outdated";
-import type { ReportHealth } from "../report";
 import { wholeDirector } from "../run-record";
 import { hidesNode, isShellDeniedBlocker, isUnreachableBlocker, type ResultPart, type RunResult } from "../run-result";
-import { clusterDetail } from "./cluster-detail";
+import { type ClusterHistory, clusterClauses } from "./cluster-detail";
 import { errorClauses, resourceClauses } from "./engine-clauses";
 
 /** The exit codes that all commands share. */
@@ -44,12 +43,7 @@ export interface RunOutcome
   readonly first: readonly ResultPart[];
   /** The names of what the completed steps changed: nodes, instances, the deployment or the director. */
   readonly changed: readonly string[];
-  readonly clusters: readonly {
-    readonly name: string;
-    readonly now: Omit<ResultPart, "name">;
-    /** The cluster's health at each observation, in order. */
-    readonly past: readonly ReportHealth[];
-  }[];
+  readonly clusters: readonly ClusterHistory[];
   readonly resources: RunResult["resources"];
   readonly messages: RunResult["messages"];
 }
@@ -283,16 +277,6 @@ function refusalClauses({ blockers }: RunOutcome): readonly string[] {
   );
   const reasons = [...new Set(refusals.map(({ reason }) => reason))];
   return reasons.length === 0 ? [] : [`refused: ${reasons.join(", ")}`];
-}
-
-function clusterClauses({ clusters, steps, blockers }: RunOutcome): readonly string[] {
-  return clusters.flatMap(({ name, now, past }) => {
-    if (now.health === "down" || now.health === "unknown") return [`${name}: ${clusterDetail(now, blockers)}`];
-    if (steps.length === 0) return now.health === "up" ? [] : [`${name} has quorum`];
-    if (past.includes("down")) return [`${name} regained quorum`];
-    // With a gap in the observations, it is unknown whether quorum was kept or regained.
-    return [past.includes("unknown") ? `${name} has quorum` : `${name} kept quorum`];
-  });
 }
 
 function listOrCount(names: readonly string[], noun: string): string {

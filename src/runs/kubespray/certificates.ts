@@ -10,10 +10,13 @@ import { blockedError } from "../../core/errors";
 import { type EncryptedValues, isEncryptionConfig, keyStatus, parseEncryptionConfig } from "../../objects/encryption";
 
 const etcdCa = ["/etc/ssl/etcd/ssl/ca.pem", "/etc/ssl/etcd/ssl/ca-key.pem"];
+/** Some network plugins use these on the workers. */
+const nodeCertificate = /^\/etc\/ssl\/etcd\/ssl\/node-[^/]+\.pem$/;
 const clusterDirectory = "/etc/kubernetes/ssl";
 const clusterKeys = ["ca.crt", "ca.key", "front-proxy-ca.crt", "front-proxy-ca.key", "sa.key", "sa.pub"].map(
   (name) => `${clusterDirectory}/${name}`,
 );
+const stackedCa = ["ca.crt", "ca.key"].map((name) => `${clusterDirectory}/etcd/${name}`);
 const encryptionConfig = `${clusterDirectory}/secrets_encryption.yaml`;
 
 type NodeFiles = ReadonlyMap<string, ArchivedFiles>;
@@ -30,7 +33,7 @@ interface CertificateNeeds {
  * @throws RecoveryError "blocked" if the backup lacks a key that the recovery needs.
  */
 export async function packCertificates(nodes: NodeFiles, { backupId, firstControlPlane, encrypted }: CertificateNeeds) {
-  const [etcd] = nodesWith(nodes, etcdCa);
+  const [etcd] = [etcdCa, stackedCa].flatMap((paths) => nodesWith(nodes, paths));
   if (etcd === undefined) throw missingError(backupId, "etcd's CA", nodes, etcdCa);
   // Prefer a node that can decrypt the most values, then the host whose own certificates are in the directory.
   const [cluster] = nodesWith(nodes, clusterKeys)
@@ -45,7 +48,7 @@ export async function packCertificates(nodes: NodeFiles, { backupId, firstContro
 
   const archive = pack();
   const entries = [
-    ...[...etcd.files].filter(([path]) => etcdCa.includes(path)),
+    ...[...etcd.files].filter(([path]) => etcdCa.includes(path) || nodeCertificate.test(path)),
     ...[...(cluster?.files ?? [])].filter(([path]) => path.startsWith(`${clusterDirectory}/`)),
   ];
   for (const [path, content] of entries)

@@ -31,7 +31,7 @@ export function requestKey({ store, backup, at, filesFrom }: BackupSource): stri
 }
 
 export function isRestore({ proof }: Proven): boolean {
-  return proof.procedure.kind === "restore-by-quorate";
+  return ["restore-by-quorate", "restore-then-join"].includes(proof.procedure.kind);
 }
 
 /** Corrects the advice to remove --snapshot if the snapshot comes from a backup. */

@@ -5,6 +5,16 @@ surviving=$(without "$CONTROL_PLANE_HOSTS" "$BROKEN_CONTROL_PLANE")
 lost="$BROKEN_CONTROL_PLANE $REPLACED_CONTROL_PLANE"
 lost_addresses="$lost $(values address "$lost") $(values api-address "$lost")"
 
+# Without a load balancer, the cluster's endpoint is the address that its first master had. The inventory may no longer have it.
+if [ -n "$BROKEN_CONTROL_PLANE" ] && [ -z "$(having has-balancer "$surviving")$(having endpoint-works "$surviving")" ]; then
+  known="$lost_addresses $(values address "$surviving") $(values own-address "$surviving")"
+  for address in $(values endpoint "$surviving" | tr ' ' '\n' | sed -n "s#^https://\([0-9.]*\):$API_PORT\$#\1#p; s#^https://\[\(.*\)\]:$API_PORT\$#\1#p"); do
+    contains "$known 127.0.0.1 ::1" "$address" && continue
+    echo "not checked: the endpoint $address is on no surviving master, so it counts as a lost master's former address; if it is a load balancer, set loadbalancer_apiserver"
+    lost_addresses="$lost_addresses $address"
+  done
+fi
+
 is_lost_endpoint() {
   for address in $lost_addresses; do
     case $1 in "https://$(host_and_port "$address" "")"*) return 0 ;; esac
@@ -32,7 +42,7 @@ check_control_plane() {
       # guard: api-file-missing
       problem api-file-missing "the API server on $host could not start after the restore without $(values missing-api-file "$host")" \
         "copy these files from a backup or another host that has them, or stop the kubelet on $host and generate the recovery with $host in --broken-control-plane"
-    elif has "$host" endpoint && ! has "$host" endpoint-works && ! is_lost_endpoint "$(fact "$host" endpoint)"; then
+    elif has "$host" endpoint && ! has "$host" control-plane-fault && ! has "$host" endpoint-works && ! is_lost_endpoint "$(fact "$host" endpoint)"; then
       # guard: endpoint-down
       problem endpoint-down "the API server on $host works, but the cluster's endpoint $(fact "$host" endpoint) does not" \
         "make the load balancer send requests to $host"

@@ -196,7 +196,15 @@ check_etcd() {
     # guard: etcd-events
     problem etcd-events "there is a separate etcd-events cluster on $events, which kubespray does not recover" "$EVENTS_ADVICE"
   fi
-  if [ "$RESTORES" = no ]; then
+  pods=$(having etcd-pod "$ETCD_HOSTS")
+  if [ "$STACKED" = no ] && [ -n "$pods" ]; then
+    # guard: etcd-is-stacked
+    problem etcd-is-stacked "kubeadm runs etcd on $pods, but the inventory does not say so" \
+      "set etcd_deployment_type: kubeadm or pass it with --extra-vars, and $regenerate"
+  elif [ "$RESTORE_FIRST" = yes ] && [ -z "$(having serves "$ETCD_HOSTS")" ]; then
+    # guard: restore-first
+    problem restore-first "etcd has no quorum" "run the quorate restore command in $DIRECTORY/PROOF.md, and then recover.sh again"
+  elif [ "$RESTORES" = no ]; then
     check_joining "$(without "$ETCD_HOSTS" "$BROKEN_ETCD")"
   elif has "$FIRST_ETCD" restored && has "$FIRST_ETCD" serves; then
     check_joining "$FIRST_ETCD"

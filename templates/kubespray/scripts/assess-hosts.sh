@@ -105,6 +105,11 @@ check_machines() {
     problem address-differs "$host does not have its inventory address, $(fact "$host" foreign-address)" \
       "give the machine that address, or correct ip and ansible_host in the inventory"
   done
+  for host in $(having routed-address "$seen"); do
+    # guard: address-not-routed
+    problem address-not-routed "$host has no ip in the inventory, so kubespray would use $(fact "$host" routed-address), not $(fact "$host" address | tail -n 1)" \
+      "set ip for $host in the inventory, and generate the recovery again"
+  done
   # A host's last address is its own. The one before may be an ssh gateway's.
   for address in $(for host in $seen; do fact "$host" address | tail -n 1; done | awk 'seen[$0]++ == 1'); do
     # guard: address-shared

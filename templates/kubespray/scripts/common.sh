@@ -5,6 +5,9 @@ umask 077
 export LC_ALL=C ETCDCTL_API=3
 PATH=$PATH:$BIN
 LOCAL_ETCD=https://127.0.0.1:2379
+# With STACKED=yes, kubeadm runs etcd as a static pod, and its certificates are below KUBE_CERTS.
+ETCD_CA=ca.pem ETCD_CA_KEY=ca-key.pem
+if [ "$STACKED" = yes ]; then ETCD_CA=etcd/ca.crt ETCD_CA_KEY=etcd/ca.key; fi
 COMPONENTS='kube-apiserver kube-controller-manager kube-scheduler'
 
 # recover.sh recognises the prefix, and prints the message even when it hides task results.
@@ -66,14 +69,14 @@ host_and_port() {
   esac
 }
 
+# A lookup in the routing table, which sends nothing.
+routed_address() {
+  ip -4 route get 198.51.100.1 | sed -n 's/.* src \([^ ]*\).*/\1/p'
+}
+
 # The address that kubespray uses for this host.
 own_address() {
-  if [ -n "$ADDRESS" ]; then
-    printf '%s\n' "$ADDRESS"
-  else
-    # A lookup in the routing table, which sends nothing.
-    ip -4 route get 198.51.100.1 | sed -n 's/.* src \([^ ]*\).*/\1/p'
-  fi
+  if [ -n "$ADDRESS" ]; then printf '%s\n' "$ADDRESS"; else routed_address; fi
 }
 
 unit_state() {
@@ -99,6 +102,9 @@ etcdctl_within() (
   seconds=$1
   export ETCDCTL_ENDPOINTS="$2" ETCDCTL_CACERT="$ETCD_CERTS/ca.pem"
   export ETCDCTL_CERT="$ETCD_CERTS/admin-$HOST.pem" ETCDCTL_KEY="$ETCD_CERTS/admin-$HOST-key.pem"
+  if [ "$STACKED" = yes ]; then
+    ETCDCTL_CACERT=$KUBE_CERTS/$ETCD_CA ETCDCTL_CERT=$KUBE_CERTS/etcd/healthcheck-client.crt ETCDCTL_KEY=$KUBE_CERTS/etcd/healthcheck-client.key
+  fi
   shift 2
   timeout "$seconds" "$BIN/etcdctl" "$@"
 )
@@ -164,6 +170,11 @@ staged_data() {
 stop_etcd_and_archive() {
   # guard: stop-serving-member
   if etcd_serves; then fail "refusing to stop etcd: the member is part of a quorum"; fi
+  if [ "$STACKED" = yes ]; then
+    stop_unit kubelet
+    move_aside "$MANIFESTS/etcd.yaml"
+    kill_components etcd
+  fi
   stop_unit etcd
   # After a reboot, a member without data could start an empty cluster.
   if has_unit etcd; then systemctl disable etcd.service; fi
@@ -226,7 +237,7 @@ control_plane_fault() {
 # key_files etcd|kubernetes: the files that identify the cluster. kubespray and kubeadm issue all others again.
 key_files() {
   case $1 in
-    etcd) echo ca.pem ca-key.pem ;;
+    etcd) echo "$ETCD_CA" "$ETCD_CA_KEY" ;;
     *) echo ca.crt ca.key front-proxy-ca.crt front-proxy-ca.key sa.key sa.pub secrets_encryption.yaml ;;
   esac
 }

@@ -34,9 +34,9 @@ inspect_ca() {
 }
 
 inspect_keys() {
-  inspect_ca etcd ca.pem
+  inspect_ca etcd "$ETCD_CA"
   inspect_ca kubernetes ca.crt
-  fact_if etcd-keys is_pair ca.pem ca-key.pem
+  fact_if etcd-keys is_pair "$ETCD_CA" "$ETCD_CA_KEY"
   is_pair ca.crt ca.key && is_pair front-proxy-ca.crt front-proxy-ca.key && is_pair sa.pub sa.key || return 0
   fact kubernetes-keys yes
   # A line from the certificate's signature, to look for in a snapshot.
@@ -59,7 +59,7 @@ inspect_space() {
 }
 
 inspect_machine() {
-  for tool in awk flock gzip mountpoint openssl pgrep pkill systemctl tar; do
+  for tool in awk find flock gzip mountpoint od openssl pgrep pkill systemctl tar; do
     command -v "$tool" >/dev/null || fact missing-tool "$tool"
   done
   address=$(own_address)
@@ -68,6 +68,7 @@ inspect_machine() {
   if [ -n "$BIND_ADDRESS" ] && addresses=$(ip -o address show); then
     printf '%s\n' "$addresses" | grep -qF " $BIND_ADDRESS/" || fact foreign-address "$BIND_ADDRESS"
   fi
+  if [ "$IS_ADDRESS_SET" = no ] && [ "$(routed_address)" != "$address" ]; then fact routed-address "$(routed_address)"; fi
   inspect_space kept "${KEPT%/*}"
 }
 
@@ -86,7 +87,8 @@ inspect_listeners() {
 }
 
 inspect_etcd_files() {
-  fact etcd-unit "$(unit_state etcd)"
+  if [ "$STACKED" = yes ]; then fact etcd-unit "a static pod"; else fact etcd-unit "$(unit_state etcd)"; fi
+  fact_if etcd-pod test -e "$MANIFESTS/etcd.yaml"
   fact_if events-unit timeout 10 systemctl is-enabled etcd-events.service
   fact_if has-data test -d "$DATA/member/wal"
   fact_if staged test -d "$(staged_data)/member"
@@ -124,9 +126,11 @@ inspect_member() {
   done
 }
 
-# Asks the other members too, because a host without ssh or without etcdctl may still serve.
+# Asks the other members too, because a host without ssh or without etcdctl may still serve. etcd's own settings also have
+# the addresses that the inventory no longer has.
 inspect_peers() {
-  for address in $ETCD_ADDRESSES; do
+  configured=$(etcd_setting ETCD_INITIAL_CLUSTER | tr , '\n' | sed -n 's#.*://\(.*\):[0-9]*$#\1#p' | tr -d '[]')
+  for address in $(printf '%s\n' "$ETCD_ADDRESSES" "$configured" | tr ' ' '\n' | awk '!seen[$0]++'); do
     if etcd_serves "https://$(host_and_port "$address" 2379)"; then fact serving-address "$address"; fi &
   done
 }
@@ -146,9 +150,10 @@ inspect_control_plane() {
   fault=$(control_plane_fault)
   fact control-plane-fault "$fault"
   fact_if encrypts grep 'encryption-provider-config=.*/secrets_encryption.yaml' "$MANIFESTS/kube-apiserver.yaml"
-  [ -z "$fault" ] || return 0
-  fact endpoint "$(sed -n 's/^ *server: *//p' "$KUBE/admin.conf" | sed -n 1p)"
-  fact_if endpoint-works admin_kubectl get --raw /readyz
+  [ ! -f "$KUBE/admin.conf" ] || fact endpoint "$(sed -n 's/^ *server: *//p' "$KUBE/admin.conf" | sed -n 1p)"
+  # These include a virtual address that this host holds.
+  ip -o address show | awk '{ sub("/.*", "", $4); print $4 }' | while read -r own; do fact own-address "$own"; done
+  [ -n "$fault" ] || fact_if endpoint-works admin_kubectl get --raw /readyz
 }
 
 inspect_keys

@@ -2,11 +2,11 @@
 # Installs KEYS, the output of read-keys.sh. A different file of the same name is moved aside.
 lock_host
 target=$KUBE_CERTS
-[ "$SET" != etcd ] || target=$ETCD_CERTS
-(umask 022 && mkdir -p "$target")
+[ "$SET" != etcd ] || [ "$STACKED" = yes ] || target=$ETCD_CERTS
 printf '%s\n' "$KEYS" | while read -r name content; do
   [ -n "$name" ] || continue
   [ "$(read_key_file "$name" | openssl base64 -A)" != "$content" ] || continue
+  (umask 022 && mkdir -p "$(dirname "$target/$name")")
   printf '%s\n' "$content" | openssl base64 -d -A >"$target/$name.partial"
   move_aside "$target/$name"
   mv "$target/$name.partial" "$target/$name"

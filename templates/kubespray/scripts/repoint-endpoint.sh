@@ -4,6 +4,9 @@
 lock_host
 endpoint=$(host_and_port "$ENDPOINT_ADDRESS" "$API_PORT")
 
+# A resumed run no longer finds the former address in admin.conf.
+[ ! -f "$KEPT/lost" ] || LOST_ADDRESSES="$LOST_ADDRESSES $(cat "$KEPT/lost")"
+[ -f "$KEPT/lost" ] || echo "$LOST_ADDRESSES" >"$KEPT/lost"
 lost=$(for address in $LOST_ADDRESSES; do host_and_port "$address" "$API_PORT"; done | sed 's/[].[]/\\&/g' | paste -s -d '|' -)
 # Also matches inside a JSON string.
 pattern="(server: https://|controlPlaneEndpoint: ['\\\\\"]*)(${lost:-none:0})"

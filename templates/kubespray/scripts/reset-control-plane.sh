@@ -29,7 +29,8 @@ done
 for name in admin super-admin kubelet bootstrap-kubelet controller-manager scheduler; do
   move_aside "$KUBE/$name.conf"
 done
-for name in apiserver apiserver-kubelet-client front-proxy-client; do
+if [ "$STACKED" = yes ]; then move_aside "$KUBE_CERTS/etcd"; fi
+for name in apiserver apiserver-kubelet-client apiserver-etcd-client front-proxy-client; do
   move_aside "$KUBE_CERTS/$name.crt" "$KUBE_CERTS/$name.key"
 done
 if [ "$KEEPS_KEYS" = no ]; then

@@ -123,6 +123,10 @@ describe("the record of a restore", () => {
     };
     const [one, two] = names.map((node) => ["etcdStopMember", node]);
     expect([after(one, two), after(["etcdStopWriters", "cp-0"])]).to.deep.equal(["run-overtaken", "run-overtaken"]);
+    const late = new UndoneStops();
+    late.noteStep({ kind: "etcdStopWriters", node: "cp-0" });
+    const parked = observe([{ kind: "manifest-removed", node: "cp-0", fileName: "kube-apiserver.yaml" }]);
+    expect(late.check(planned, parked), "a container that is still listed").to.equal(undefined);
     // A reboot starts a single member, and the cluster has served all the time.
     expect([after(), after(one), after(one, two, ["etcdStartMember", "cp-1"])]).to.deep.equal(Array(3).fill(undefined));
   });

@@ -57,6 +57,7 @@ export const healthyAnswers: Answers = {
   ),
   "etcdctl * member list": prints(members),
   "etcdctl * member remove *": 'echo "Member $3 removed from cluster cdf818194e3a8c32"',
+  "etcdctl * get /registry/minions/*": ":",
   "etcdctl * del *": "echo 0",
   "etcdctl * snapshot save *": 'cat "$HOME/data/member/wal/0" >"$3"; echo "Snapshot saved at $3"',
   "etcd* snapshot status *": prints("7250bff0, 0, 9, 20 kB"),
@@ -83,6 +84,9 @@ export const healthyAnswers: Answers = {
   "kubectl * get nodes --no-headers": prints("cp1   Ready,SchedulingDisabled   control-plane   1d   v1.33.1"),
   "kubectl * get node cp1 --show-labels --ignore-not-found": prints(
     "cp1 Ready control-plane 1d v1.33.1 node-role.kubernetes.io/control-plane=",
+  ),
+  "kubectl * get node * --show-labels --no-headers": prints(
+    "cp1 Ready control-plane 1d v1.33.1 kubernetes.io/hostname=cp1",
   ),
   "pgrep -x kube-apiserver": "echo 101",
   "pgrep -x kube-controller": "echo 102",

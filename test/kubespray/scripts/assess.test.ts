@@ -23,6 +23,15 @@ const accepted: readonly (Assessment & { readonly decisions: Texts })[] = [
     hosts: { cp1: serving(1, { endpoint: "https://10.0.0.3:6443", "endpoint-works": "" }), w1: unreachable(9) },
     decisions: { progress: "new", stop: "cp3", remove: "a3", lost: "cp3 10.0.0.3", endpoint: "10.0.0.1" },
   },
+  ...[
+    ["the endpoint is the former address of a host that has a new one", {}, " 10.0.0.99"],
+    ["the endpoint is a virtual address on a survivor", { "own-address": "10.0.0.99" }, ""],
+  ].map(([when, more, guessed]) => ({
+    when,
+    outage: twoLost,
+    hosts: { cp1: leaderless(1, { endpoint: "https://10.0.0.99:6443", ...more, "control-plane-fault": "not ready" }) },
+    decisions: { stop: "cp2 cp3", restore: "member", lost: `cp2 cp3 10.0.0.2 10.0.0.3${guessed}` },
+  })),
   {
     when: "an unreachable host is replaced, and its name extends a survivor's",
     variables: { REPLACED_HOSTS: "cp10", REPLACED_ETCD: "cp10", MEMBER_NAMES: "cp10=etcd3" },

@@ -29,6 +29,7 @@ export const oneLost: Outage = {
     REPLACED_CONTROL_PLANE: "",
     MEMBER_NAMES: "cp1=etcd1 cp2=etcd2 cp3=etcd3",
     RESTORES: "no",
+    RESTORE_FIRST: "no",
     SNAPSHOT: "",
     FOLLOW_UP: "no",
     EVENTS_ADVICE: "turn it off",
@@ -109,7 +110,7 @@ export const refusedAssessments: readonly (Assessment & { readonly problems: rea
   {
     when: "the surviving cluster has several faults",
     hosts: {
-      cp1: serving(1, { alarm: "NOSPACE", "events-unit": "yes" }),
+      cp1: serving(1, { alarm: "NOSPACE", "events-unit": "yes", "has-balancer": "yes" }),
       cp2: serving(2, { "cluster-id": "c2", "endpoint-works": "", endpoint: "https://10.0.0.33:6443" }),
     },
     problems: ["etcd-events", "etcd-alarm", "etcd-forked", "endpoint-down"],
@@ -118,6 +119,17 @@ export const refusedAssessments: readonly (Assessment & { readonly problems: rea
     when: "a member's address only starts like the broken host's",
     hosts: { cp1: serving(1, { member: `${memberList("serves", "serves")}\nb1 down etcd33 https://10.0.0.33:2380` }) },
     problems: ["unknown-member"],
+  },
+  {
+    when: "kubeadm runs etcd, and the inventory does not say so",
+    hosts: { cp1: serving(1, { "etcd-pod": "yes" }) },
+    problems: ["etcd-is-stacked"],
+  },
+  {
+    when: "kubeadm's etcd has not been restored yet",
+    outage: twoLost,
+    variables: { STACKED: "yes", RESTORE_FIRST: "yes", RESTORES: "no" },
+    problems: ["restore-first"],
   },
   { when: "the recovery has finished", files: { ...prepared, finished: "" }, problems: ["already-finished"] },
   {
@@ -158,6 +170,11 @@ export const refusedAssessments: readonly (Assessment & { readonly problems: rea
     problems: ["quorum-can-return", "source-down"],
   },
   { when: "a host has no address", hosts: { cp3: blank(3, { "no-address": "yes" }) }, problems: ["address-unknown"] },
+  {
+    when: "kubespray would pick another address",
+    hosts: { cp3: blank(3, { "routed-address": "192.0.2.3" }) },
+    problems: ["address-not-routed"],
+  },
   { when: "the source is down", outage: twoLost, hosts: { cp1: stopped(1) }, problems: ["source-down"] },
   {
     when: "another member has newer data",

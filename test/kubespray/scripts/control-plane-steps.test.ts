@@ -1,9 +1,13 @@
 // The effects of the scripts that place keys, reset a control plane, change its endpoint and verify it.
 
-import { chmodSync, existsSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import { chmodSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { expect } from "chai";
 import { expectWording } from "../../wording";
-import { prints } from "./answers";
+import { prints, withoutQuorum } from "./answers";
+import { createCa } from "./cluster-keys";
 import { FakeHost, kubeconfig } from "./fake-host";
 
 const kill = (name: string) => `pkill -KILL -x kube-${name}`;
@@ -36,6 +40,64 @@ describe("the recovery's control-plane scripts", () => {
       expect(host.pass("read-keys", { variables: { SET } }).out).to.equal(variables.KEYS);
     });
   }
+
+  it("put the workers' etcd certificates back, and issue those that no copy has", () => {
+    const [ca, names] = [createCa(), ["node-w1.pem", "node-w1-key.pem"]];
+    const backup = "etc/ssl/etcd/ssl";
+    const ARCHIVE = host.pack({
+      ...filesIn(backup, [...names, "node-gone.pem"]),
+      [`${backup}/ca.pem`]: ca.certificate,
+      [`${backup}/ca-key.pem`]: ca.key,
+    });
+    const variables = { SET: "etcd", WORKERS: "w1 w2", DAYS: "36500" };
+    const KEYS = host.pass("read-keys", { variables: { ...variables, ARCHIVE } }).out;
+    expect(host.pass("place-keys", { variables: { ...variables, KEYS } }).changed).to.include(filesIn("certs", names));
+    const { changed } = host.pass("issue-worker-certificates", { variables });
+    expect(changed).to.have.all.keys("certs/node-w2.pem", "certs/node-w2-key.pem", "kept/a1/usage.conf");
+    const issued = new X509Certificate(changed["certs/node-w2.pem"]);
+    expect([issued.subject, issued.verify(new X509Certificate(ca.certificate).publicKey)]).to.deep.equal([
+      "CN=etcd-node-w2",
+      true,
+    ]);
+  });
+
+  it("offer the snapshot to the login user alone, and keep an uploaded one", () => {
+    const variables = { LOGIN: String(process.getuid()) };
+    const files = { "kept/a1/etcd-snapshot.db": "saved" };
+    const offered = host.pass("transfer", { variables: { ...variables, ACTION: "offer" }, files });
+    expect([offered.changed, host.mode("transfer")]).to.deep.equal([{ "transfer/etcd-snapshot.db": "saved" }, 0o700]);
+    host.pass("transfer", { variables: { ACTION: "close" }, files: { "transfer/restore.db": "uploaded" } });
+    expect([host.read("kept/a1/restore.db"), existsSync(host.path("transfer"))]).to.deep.equal(["uploaded", false]);
+  });
+
+  it("stop the static pod of a member that kubeadm runs", () => {
+    const setup = {
+      variables: { STACKED: "yes" },
+      answers: withoutQuorum,
+      files: { "kube/manifests/etcd.yaml": "pod" },
+    };
+    const { actions, changed } = host.pass("stop-etcd", setup);
+    expect(actions.slice(0, 2)).to.deep.equal(["systemctl stop kubelet.service", "pkill -KILL -x etcd"]);
+    expect(changed).to.include({ "kube/manifests/etcd.yaml": undefined, "data.quorate-a1/member/wal/0": "old data" });
+  });
+
+  it("give a Node's successor the labels and taints that it lacks", () => {
+    // Recorded with etcdctl from a master of kubespray v2.31.
+    writeFileSync(host.path("../node"), gunzipSync(readFileSync(join(__dirname, "../recorded/node-v1.33.pb.gz"))));
+    const answers = { "* get /registry/minions/node1 *": 'cat "$STATE/node"', "* taint *": ":", "* label *": ":" };
+    const saved = host.pass("delete-nodes", { variables: { NODES: "node1=cp1" }, answers }).changed[
+      "kept/a1/node-node1.txt"
+    ];
+    const SAVED = `${saved}cp1 taint node.kubernetes.io/unreachable=:NoExecute`;
+    const actions = host
+      .pass("label-nodes", { variables: { SAVED, REBUILT: "cp1" }, answers })
+      .actions.map((call) => call.split(":6443 ")[1]);
+    expect(actions).to.include.members(["label node cp1 rack=r1", "label node cp1 empty="]);
+    expect(actions.filter((call) => /^taint|hostname/.test(call))).to.deep.equal([
+      "taint node cp1 dedicated=infra:NoSchedule --overwrite",
+      "taint node cp1 node-role.kubernetes.io/control-plane=:NoSchedule --overwrite",
+    ]);
+  });
 
   for (const KEEPS_KEYS of ["yes", "no"]) {
     it(`move a broken control plane aside, with KEEPS_KEYS=${KEEPS_KEYS}`, () => {
@@ -74,7 +136,7 @@ describe("the recovery's control-plane scripts", () => {
   });
 
   it("delete exactly the named Nodes", () => {
-    const { actions } = host.pass("delete-nodes", { variables: { NODES: "cp1 cp2 " } });
+    const { actions } = host.pass("delete-nodes", { variables: { NODES: "cp1=cp1 cp2=cp4 " } });
     expect(actions).to.deep.equal(
       ["cp1", "cp2"].map((node) => `etcdctl https://127.0.0.1:2379 del /registry/minions/${node}`),
     );
@@ -113,6 +175,7 @@ describe("the recovery's control-plane scripts", () => {
         "kube/admin.conf": kubeconfig(survivor),
         ".kube/config": kubeconfig(survivor),
         "kept/a1/admin.conf": kubeconfig(lost),
+        "kept/a1/lost": `cp9  ${bare(lost)}\n`,
         "kept/a1/config": kubeconfig(lost),
         "kept/a1/cluster-info.json": `${info(lost)}\n`,
         "kept/a1/kubeadm-config.json": `${config(lost)}\n`,
@@ -135,7 +198,12 @@ describe("the recovery's control-plane scripts", () => {
     ["the clients that an interrupted run did not restart", {}, { "kept/a1/must-restart": "" }, restart],
   ] as const) {
     it(`restart ${title}`, () => {
-      const variables = { LOST_ADDRESSES: " ", ENDPOINT_ADDRESS: "10.0.0.2", RESTORES: "no", ...more };
+      const variables = {
+        LOST_ADDRESSES: " ",
+        ENDPOINT_ADDRESS: "10.0.0.2",
+        RESTORES: "no",
+        ...more,
+      };
       expect(host.pass("repoint-endpoint", { variables, files }).actions).to.deep.equal(actions);
       expect(host.read("kube/admin.conf")).to.equal(kubeconfig("10.0.0.1"));
       expect(host.pass("repoint-endpoint", { variables })).to.deep.include({ changed: {}, actions: [] });

@@ -25,7 +25,7 @@ export interface Setup {
 }
 
 const tools =
-  "awk cat chmod chown cp cut date dirname flock grep gzip install mkdir mv openssl paste readlink rm rmdir sed sh tail tar timeout touch tr wc";
+  "awk cat chmod chown cp cut date dirname flock grep gzip find install ln mkdir mv od openssl paste readlink rm rmdir sed sh tail tar timeout touch tr wc";
 
 const fake = `#!/bin/sh
 call="\${0##*/}\${ETCDCTL_ENDPOINTS:+ $ETCDCTL_ENDPOINTS} $*"
@@ -40,8 +40,12 @@ export const settings = {
   HOST: "cp1",
   ID: "a1",
   KEPT: "~/kept/a1",
+  TRANSFER: "~/transfer",
+  STACKED: "no",
+  WORKERS: "",
   ADDRESS: "10.0.0.1",
   BIND_ADDRESS: "10.0.0.1",
+  IS_ADDRESS_SET: "yes",
   BIN: "~/bin",
   DATA: "~/data",
   ETCD_CERTS: "~/certs",

@@ -17,6 +17,7 @@ export const unreachable = (n: number): Facts => ({ address: `10.0.0.${n}`, erro
 export const blank = (n: number, more: Facts = {}): Facts => ({
   inspected: "yes",
   address: `10.0.0.${n}`,
+  "own-address": `10.0.0.${n}`,
   "kept-directory": "/var/lib/quorate",
   "kept-free-kb": "9000000",
   "kept-writable": "yes",
@@ -35,6 +36,7 @@ export const stopped = (n: number, more: Facts = {}): Facts =>
     ...keys,
     "has-data": "yes",
     "etcd-tools": "yes",
+    endpoint: "https://10.0.0.1:6443",
     "installation-fault": "",
     "control-plane-fault": "the API server is not ready",
     ...more,
@@ -65,7 +67,6 @@ export const serving = (n: number, more: Facts = {}): Facts =>
     "serving-address": `10.0.0.${n}`,
     member: memberList("serves", "serves", "down"),
     "control-plane-fault": "",
-    endpoint: "https://10.0.0.1:6443",
     "endpoint-works": "yes",
     ...more,
   });

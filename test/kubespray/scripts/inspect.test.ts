@@ -83,6 +83,13 @@ describe("inspect.sh", () => {
     });
   }
 
+  it("asks the former addresses in etcd's settings whether they still serve", () => {
+    const files = { "etcd.env": "ETCD_INITIAL_CLUSTER=etcd1=https://10.0.0.1:2380,etcd2=https://[fd00::2]:2380\n" };
+    const answers = { "etcdctl https://10.0.0.1:2379 *": "exit 1" };
+    const facts = inspect({ files, answers, variables: { ROLES: "etcd", ETCD_ADDRESSES: "10.0.0.1" } });
+    expect(facts).to.include({ "serving-address": "fd00::2" });
+  });
+
   it("does not report a member as serving if its alarms are unknown", () => {
     expect(inspect({ answers: { "* alarm list": timesOut } }))
       .to.include.keys("has-leader")

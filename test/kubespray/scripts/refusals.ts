@@ -35,6 +35,8 @@ export const taskVariables = {
   SET: "etcd",
   KEYS: "",
   LOST_ADDRESSES: "10.0.0.3",
+  REBUILT: "",
+  SAVED: "cp1 taint a=b:NoSchedule\ncp1 label rack=r1",
   ENDPOINT_ADDRESS: "10.0.0.1",
   RESTORES: "no",
 };
@@ -43,10 +45,18 @@ const on = (call: string, answer = "exit 1"): Refusal => ({ answers: { [call]: a
 const listing = (...lines: readonly string[]) => on("* member list", prints(...lines));
 const stop = [/^systemctl stop etcd/];
 const locking =
-  "install-etcd move-certificates place-keys preserve remove-members repoint-endpoint reset-control-plane stage-restore start-restored stop-etcd";
+  "install-etcd issue-worker-certificates transfer move-certificates place-keys preserve remove-members repoint-endpoint reset-control-plane stage-restore start-restored stop-etcd";
 
 export const refusals: readonly (readonly [guard: string, script: string, condition: string, Refusal])[] = [
   ...locking.split(" ").map((script) => ["host-locked", script, "another step runs", { isLocked: true }] as const),
+  ["node-not-tainted", "label-nodes", "the API server is down", { ...on("* taint node *"), actions: [/taint/] }],
+  ...[
+    ["node-labels-unreadable", "* get node *", []],
+    ["node-not-labelled", "* label node *", [/label node/]],
+  ].map(([guard, call, actions]) => {
+    const setup = { ...on(call), variables: { SAVED: "cp1 label rack=r1" }, actions };
+    return [guard, "label-nodes", "the API server is down", setup] as const;
+  }),
   ["stop-serving-member", "stop-etcd", "the member serves", {}],
   [
     "unit-not-stopped",
@@ -90,8 +100,18 @@ export const refusals: readonly (readonly [guard: string, script: string, condit
     "kubectl fails",
     { ...on("* get node *"), variables: { PROGRESS: "prepared" } },
   ],
-  ["api-server-down", "repoint-endpoint", "the API server is not ready", on("* /readyz")],
-  ["endpoint-not-changed", "repoint-endpoint", "a ConfigMap is unreadable", on("* get configmap *")],
+  [
+    "api-server-down",
+    "repoint-endpoint",
+    "the API server is not ready",
+    { ...on("* /readyz"), changed: ["kept/a1/lost"] },
+  ],
+  [
+    "endpoint-not-changed",
+    "repoint-endpoint",
+    "a ConfigMap is unreadable",
+    { ...on("* get configmap *"), changed: ["kept/a1/lost"] },
+  ],
   [
     "restart-without-peers",
     "load-etcd-settings",

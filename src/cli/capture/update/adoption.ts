@@ -31,7 +31,7 @@ export function captureAdoption(
   const accepted = (history.adoptions ?? []).filter(({ id }) => ids.includes(id));
   const strays = history.isAdopted && guardEtcd(controlPlane, observations, history, () => [])?.plan.assessment.strays;
   if (!strays || strays.length === 0) return { history, accepted, notes: [] };
-  const cause = `this command does not change the stack's hosts, which lack ${strays.map(describeVoter).join(" and ")}`;
-  const nextStep = advice`declare the current hosts with ${quorate("capture", "--force", "--stack", stack, "--inventory", "FILE")}, or with --node for each host`;
+  const cause = `the stack's hosts lack ${strays.map(describeVoter).join(" and ")}`;
+  const nextStep = advice`declare the current hosts with ${quorate("capture", "--update", "--stack", stack, "--inventory", "FILE")}, or with --node for each host`;
   return { history, accepted, notes: [note("etcd-member-undeclared", stack, cause, { nextStep })] };
 }

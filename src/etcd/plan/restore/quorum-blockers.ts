@@ -99,7 +99,7 @@ export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }
   const message = `etcd's data on ${nodes.join(", ")} differs from the stack's record: ${evidence}`;
   const uncounted = findUncountedCluster(planning);
   if (uncounted !== undefined) {
-    const capture = quorate("capture", "--force", "--stack", "STACK", "--inventory", "FILE");
+    const capture = quorate("capture", "--update", "--stack", "STACK", "--inventory", "FILE");
     return advisedBlocker("etcd-forked", nodes[0] ?? "", `${message}; ${uncounted.fact}`, {
       text: advice`too few of its hosts are declared to adopt it: declare the current hosts with ${capture}, then run ${quorate("preview")}`,
       actions: [{ kind: "investigate" }],

@@ -11,8 +11,8 @@ export const etcdRules: readonly Rule[] = [
     rule: "quorum-decided",
     title:
       "Quorate determines quorum from the observed voters, or from the hosts listed as broken. It does not rely on Kubespray's check, which counts lines of etcdctl output.",
-    check: ({ situation: { facts, hasQuorum, etcdHosts, brokenEtcd } }) => {
-      const remaining = `${etcdHosts.length - brokenEtcd.length} of ${etcdHosts.length} voters remain, so etcd has ${hasQuorum ? "quorum" : "no quorum"}`;
+    check: ({ situation: { facts, hasQuorum, isRestoredFirst, etcdHosts, brokenEtcd } }) => {
+      const remaining = `${etcdHosts.length - brokenEtcd.length} of ${etcdHosts.length} voters remain, so etcd has ${hasQuorum && !isRestoredFirst ? "quorum" : "no quorum"}`;
       return met(
         facts === undefined
           ? `Based on the hosts listed as broken, ${remaining}.`
@@ -42,7 +42,8 @@ export const etcdRules: readonly Rule[] = [
     rule: "data-source",
     title: "A restore uses the newest available data, or the source that the operator specified.",
     check: (context) => {
-      const { request, hasQuorum, facts } = context.situation;
+      const { request, hasQuorum, isRestoredFirst, facts } = context.situation;
+      if (isRestoredFirst) return met("`quorate restore` compares the source with the data on the survivors.");
       if (hasQuorum) return notNeeded("etcd has quorum, so nothing is restored.");
       switch (request.source.kind) {
         case "none":
@@ -113,10 +114,10 @@ export const etcdRules: readonly Rule[] = [
     title: "Members that stay in the cluster keep their current names.",
     check: (context) => {
       const { staying } = context;
-      const { etcdHosts, facts, variables } = context.situation;
+      const { etcdHosts, facts, variables, isStacked } = context.situation;
       for (const host of staying) {
         const position = etcdHosts.indexOf(host) + 1;
-        const inOriginal = variables.text(host, "etcd_member_name") ?? `etcd${position}`;
+        const inOriginal = isStacked ? host : (variables.text(host, "etcd_member_name") ?? `etcd${position}`);
         const real = factsOf(facts, host)?.member?.name || inOriginal;
         const name = context.variables.text(host, "etcd_member_name");
         if (position > 0 && name !== real)
@@ -152,7 +153,7 @@ export const etcdRules: readonly Rule[] = [
     rule: "restore-not-skipped",
     title: "If etcd has no quorum, prepare.yml restores the data on the first etcd host.",
     check: ({ situation, etcd, preparation }) => {
-      if (situation.hasQuorum) return notNeeded("Nothing is restored.");
+      if (situation.hasQuorum) return notNeeded("The playbooks restore nothing.");
       if (!preparation.some((step) => step.kind === "restore" && step.on === etcd[0]))
         return violated(`no step restores the data on '${etcd[0]}'`);
       return met("The playbook then finds a healthy member.");

@@ -1,8 +1,8 @@
 // The rules that a kubespray recovery must meet in addition to those in etcd.ts. They cover the control plane, the broken_*
 // groups, addresses, the preparation steps and the ansible-playbook command.
 
+import { mayHaveMember } from "../../derive/preparation";
 import { ansibleBoundOf } from "../../read/ansible-bound";
-import { factsOf } from "../../recovery";
 import { evidenceInGroup, evidenceOfVariable, lineWith, met, notNeeded, type Rule, violated } from "../proof-context";
 
 /** The site rules, in display order. */
@@ -104,7 +104,7 @@ export const siteRules: readonly Rule[] = [
       if (step.withSnapshot)
         return met(
           `Both are copied from ${step.host} to preserved/ on the Ansible controller.`,
-          lineWith(context, "prepare.yml", "Fetch the snapshot to the controller"),
+          lineWith(context, "prepare.yml", "fetch-snapshot.yml"),
         );
       if (source.kind !== "snapshot") return violated("no step saves a snapshot");
       return met(
@@ -138,10 +138,7 @@ export const siteRules: readonly Rule[] = [
       const { situation, preparation } = context;
       if (!situation.hasQuorum) return notNeeded("A restored cluster starts with a single member.");
       const removals = preparation.filter((step) => step.kind === "removeMember");
-      const wanted = situation.brokenEtcd.filter((host) => {
-        const facts = factsOf(situation.facts, host);
-        return facts === undefined || facts.member !== undefined;
-      });
+      const wanted = situation.brokenEtcd.filter((host) => mayHaveMember(situation, host));
       if (removals.length !== wanted.length)
         return violated(`expected ${wanted.length} member removal steps, found ${removals.length}`);
       if (wanted.length === 0) return notNeeded("There is no broken member to remove.");

@@ -1,10 +1,11 @@
 // Rules that check the recovery inventory for unintended changes. Apart from the changes that the recovery needs, every host, group and
 // variable must match the original inventory.
 
+import { addressNames } from "../../derive/broken-hosts";
+import { whyEmpty } from "../../derive/derive";
 import { met, type Rule, violated } from "../proof-context";
 
 const addedNames = ["etcd_member_name", "main_ip", "main_access_ip"];
-const addressNames = ["ansible_host", "ansible_ssh_host", "ip", "access_ip", "ip6", "access_ip6"];
 
 /** The rules against unintended changes. */
 export const unchangedRules: readonly Rule[] = [
@@ -13,8 +14,8 @@ export const unchangedRules: readonly Rule[] = [
     title:
       "All host variables, including group_vars and host_vars, match the original inventory, except for the changes listed below.",
     check: (context) => {
-      const { renamed } = context.situation;
-      const created = new Set(renamed.values());
+      const { renamed, request } = context.situation;
+      const created = new Set(request.replacements.map(({ newHost }) => newHost));
       const unexpected = context.changes.find(
         ({ host, name, after }) =>
           // A replaced host is removed from its groups, so it is expected to lose its group variables.
@@ -48,8 +49,10 @@ export const unchangedRules: readonly Rule[] = [
           (rewritten.includes(name) || namesOf(group.hosts).join() === names.join());
         if (!isSame) return violated(`group '${name}' differs from the original inventory`);
       }
-      if (written.comments.length < comments.length)
-        return violated("comments from the original inventory are missing");
+      const [now = 0, before = 0] = [written.comments, comments].map(
+        (all) => all.filter(({ text }) => text !== whyEmpty).length,
+      );
+      if (now < before) return violated("comments from the original inventory are missing");
       return met(`${hosts.length} hosts, ${groups.length} groups, ${comments.length} comments.`);
     },
   },

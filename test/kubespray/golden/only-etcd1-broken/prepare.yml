@@ -21,6 +21,8 @@
 - name: "Save an etcd snapshot and the certificates from cp2 to the controller (preserved/)"
   hosts: [cp2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -32,14 +34,15 @@
       vars:
         quorate_scripts: [preserve]
         quorate_with: {WITH_SNAPSHOT: "yes"}
-    - name: Fetch the snapshot to the controller
-      fetch: {src: "{{ quorate_kept }}/etcd-snapshot.db", dest: preserved/etcd-snapshot.db, flat: true}
+    - import_tasks: fetch-snapshot.yml
     - name: Fetch the archive to the controller
       fetch: {src: "{{ quorate_kept }}/pki.tar.gz", dest: "preserved/pki-{{ inventory_hostname }}.tar.gz", flat: true}
 
 - name: "Gather the facts that --limit needs from 1 worker"
   hosts: [w1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -86,6 +89,8 @@
 - name: "Ensure that the etcd CA certificate and key are on cp2"
   hosts: [cp2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -116,6 +121,15 @@
               SET: etcd
               KEYS: "{{ hostvars['localhost' if quorate_source == '(backup)' else inventory_hostname].quorate_keys.stdout }}"
           no_log: true
+    - name: Issue the workers' etcd certificates that no copy had
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [issue-worker-certificates]
+        quorate_with: {DAYS: "{{ certificates_duration | default(36500) }}"}
+      when: >-
+        kube_network_plugin | default('calico') in ['flannel', 'canal', 'cilium'] or cilium_deploy_additionally | default(false) | bool
+        or (kube_network_plugin | default('calico') == 'calico' and calico_datastore | default('kdd') == 'etcd')
 
 - name: Read the keys from the backup, if they are needed
   hosts: localhost
@@ -139,6 +153,8 @@
 - name: "Ensure that the Kubernetes CAs and keys are on cp2"
   hosts: [cp2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -173,6 +189,8 @@
 - name: "Stop etcd on cp1 and move its data directory aside"
   hosts: [cp1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -188,6 +206,8 @@
 - name: "Stop the kubelet and the control plane on cp1, and move kubeadm's files aside"
   hosts: [cp1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -207,6 +227,8 @@
 - name: "Remove member etcd1 via cp2, unless the member is healthy"
   hosts: [cp2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -223,6 +245,8 @@
 - name: "On cp2, move aside only the etcd certificates of cp1"
   hosts: [cp2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -235,9 +259,11 @@
         quorate_scripts: [move-certificates]
         quorate_with: {OF: cp1}
 
-- name: "Delete the Node objects of the hosts that join again or are replaced"
+- name: "Save the labels and taints of the hosts that join again or are replaced, and delete their Node objects"
   hosts: [cp2, cp3, cp1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -253,13 +279,16 @@
         quorate_scripts: [delete-nodes]
         quorate_with:
           NODES: >-
-            {% for host in ansible_play_hosts if not hostvars[host].quorate_kubelet.stat.exists %}{{ hostvars[host].quorate_node }} {% endfor %}
-            {{ quorate_plan.REPLACED_HOSTS.split() | map('extract', hostvars, 'quorate_node') | join(' ') }}
+            {% for pair in quorate_plan.SUCCESSORS.split() %}{% set nodes = pair.split('=') | map('extract', hostvars, 'quorate_node') | list %}
+            {{ nodes | join('=') if nodes[0] != nodes[1] else '' }} {% endfor %}
+            {% for host in ansible_play_hosts if not hostvars[host].quorate_kubelet.stat.exists %}{{ hostvars[host].quorate_node }}={{ hostvars[host].quorate_node }} {% endfor %}
       when: inventory_hostname == groups['etcd'][0]
 
 - name: "Point kubeconfigs and ConfigMaps that name a lost host to cp2"
   hosts: [cp2, cp3]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -273,7 +302,7 @@
         quorate_with:
           LOST_ADDRESSES: "{{ quorate_decided.lost }}"
           ENDPOINT_ADDRESS: "{{ quorate_decided.endpoint }}"
-          RESTORES: "{{ quorate_plan.RESTORES }}"
+          RESTORES: "{{ 'yes' if 'yes' in [quorate_plan.RESTORES, quorate_plan.RESTORE_FIRST] else 'no' }}"
 
 - name: End the preparation
   hosts: localhost

@@ -160,7 +160,7 @@ if [ -e "$here/finished" ]; then
 fi
 
 # Detect a missing playbook now, before etcd is stopped.
-for playbook in recover-control-plane.yml "$here/preflight.yml" "$here/prepare.yml" "$here/verify.yml"; do
+for playbook in recover-control-plane.yml "$here/preflight.yml" "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml"; do
   if [ ! -f "$playbook" ]; then
     # guard: recover-outside-kubespray
     fail "$playbook not found in $(pwd). Run this script from the kubespray directory, or run: KUBESPRAY_DIR=DIR $0"
@@ -214,7 +214,7 @@ print_result() {
     print_report "Live checks after the recovery" verify.txt
     printf '\n%s\n' "The recovery finished. Left for you:"
     printf '  - %s\n' 'In hosts.ini, set etcd_member_name=cp1 for cp1.'
-    printf '  - %s\n' 'Add the Node labels and taints of cp1 that the inventory does not set.'
+    printf '  - %s\n' 'If a Quorate project declares this cluster, run in it: quorate capture --update --inventory hosts.ini'
     [ ! -d "$here/preserved" ] || echo "$here/preserved has the cluster's keys. Delete it when you no longer need it."
   elif [ "$only_preflight" = no ] && [ -e "$here/started" ]; then
     printf '\n%s\n' "The recovery did not finish. Fix the error above, then run $here/recover.sh again to resume it." >&2
@@ -351,6 +351,6 @@ fi
 # prepare.yml begins with the preflight.
 play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$@"
 play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane "$@"
-play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/verify.yml" "$@"
+play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/finish.yml" "$here/verify.yml" "$@"
 date -u +%Y-%m-%dT%H:%M:%SZ >"$here/finished"
 remove_working_files

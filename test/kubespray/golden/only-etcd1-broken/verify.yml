@@ -1,8 +1,10 @@
 # Checks that the cluster works for its clients, and writes the result to verify.txt. It changes nothing on the hosts, and can be run at
-# any time with the same inventory.
+# any time in kubespray's directory, with the same inventory and variables.
 - name: Check that etcd has exactly the expected members, and that all vote
   hosts: [cp2, cp3, cp1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -26,6 +28,8 @@
 - name: Check that every API server responds
   hosts: [cp2, cp3, cp1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -41,6 +45,8 @@
 - name: Find the Nodes that must be Ready
   hosts: [cp2, cp3, cp1, w1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -64,6 +70,8 @@
 - name: Check that the cluster is live
   hosts: [cp2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: roles/kubespray_defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   timeout: 1200
@@ -91,7 +99,7 @@
   tasks:
     - name: Write verify.txt
       copy:
-        content: "{{ hostvars[quorate_plan.CONTROL_PLANE_HOSTS.split()[0]].quorate_result.stdout }}\n"
+        content: "{{ hostvars[quorate_plan.CONTROL_PLANE_HOSTS.split()[0]].quorate_result.stdout }}\n{{ hostvars[quorate_plan.CONTROL_PLANE_HOSTS.split()[0]].quorate_labels.stdout | default('') }}"
         dest: "{{ playbook_dir }}/verify.txt"
         mode: "0600"
       changed_when: false

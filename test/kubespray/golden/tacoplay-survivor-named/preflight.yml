@@ -35,6 +35,8 @@
 - name: Inspect the hosts
   hosts: [taco-w1, taco-m1, taco-m2, taco-m3, taco-w2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -45,6 +47,8 @@
       ignore_errors: true
       ignore_unreachable: true
       changed_when: false
+      # The machine at its address is its successor.
+      when: inventory_hostname not in quorate_plan.SUCCEEDED_HOSTS.split()
       register: quorate_connection
     - name: Read the address from the inventory
       set_fact:
@@ -77,6 +81,9 @@
           {{ result.stdout }}
           {% else %}
           {{ inventory_hostname }} error {{ (result.stderr | default('') or result.msg | default('no answer')).split() | join(' ') | truncate(240) }}
+          {% endif %}
+          {% if loadbalancer_apiserver is defined %}
+          {{ inventory_hostname }} has-balancer yes
           {% endif %}
           {% if etcd_events_cluster_enabled | default(false) | bool %}
           {{ inventory_hostname }} events-enabled yes

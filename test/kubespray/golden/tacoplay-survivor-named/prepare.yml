@@ -20,6 +20,8 @@
 - name: "Save an etcd snapshot and the certificates from taco-w1 to the controller (preserved/)"
   hosts: [taco-w1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -30,14 +32,15 @@
       vars:
         quorate_scripts: [preserve]
         quorate_with: {WITH_SNAPSHOT: "yes"}
-    - name: Fetch the snapshot to the controller
-      fetch: {src: "{{ quorate_kept }}/etcd-snapshot.db", dest: preserved/etcd-snapshot.db, flat: true}
+    - import_tasks: fetch-snapshot.yml
     - name: Fetch the archive to the controller
       fetch: {src: "{{ quorate_kept }}/pki.tar.gz", dest: "preserved/pki-{{ inventory_hostname }}.tar.gz", flat: true}
 
 - name: "Install etcd's programs on taco-w1, if they are missing"
   hosts: [taco-w1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -85,6 +88,8 @@
 - name: "Ensure that the etcd CA certificate and key are on taco-w1"
   hosts: [taco-w1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -136,6 +141,8 @@
 - name: "Ensure that the Kubernetes CAs and keys are on taco-m1"
   hosts: [taco-m1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -169,14 +176,13 @@
 - name: "Restore the data into a new directory on taco-w1, with a new cluster token and a bumped revision"
   hosts: [taco-w1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
   tasks:
-    - name: Create the recovery's directory
-      file: {path: "{{ quorate_kept }}", state: directory, mode: "0700"}
-    - name: Upload the snapshot
-      copy: {src: "{{ quorate_plan.SNAPSHOT }}", dest: "{{ quorate_kept }}/restore.db", mode: "0600"}
+    - import_tasks: upload-snapshot.yml
       when: quorate_decided.restore == 'snapshot'
     - name: Restore into a new directory
       command: timeout -k 10 900 sh -s
@@ -189,6 +195,8 @@
 - name: "Stop etcd on taco-m1 and move its data directory aside; Stop etcd on taco-m2 and move its data directory aside; Stop etcd on taco-m3 and move its data directory aside; Stop etcd on taco-w2 and move its data directory aside"
   hosts: [taco-m1, taco-m2, taco-m3, taco-w2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -203,6 +211,8 @@
 - name: "Stop the kubelet and the control plane on taco-m1, taco-m2, taco-m3, and move kubeadm's files aside"
   hosts: [taco-m1, taco-m2, taco-m3]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -221,6 +231,8 @@
 - name: "On taco-w1, move the old data aside and start the restored single-member cluster (etcd4)"
   hosts: [taco-w1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -243,6 +255,8 @@
 - name: "On taco-w1, move aside only the etcd certificates of taco-m1, taco-m2, taco-m3"
   hosts: [taco-w1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -254,9 +268,11 @@
         quorate_scripts: [move-certificates]
         quorate_with: {OF: "taco-m1 taco-m2 taco-m3"}
 
-- name: "Delete the Node objects of the hosts that join again or are replaced"
+- name: "Save the labels and taints of the hosts that join again or are replaced, and delete their Node objects"
   hosts: [taco-w1, taco-m1, taco-m2, taco-m3, taco-w2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -271,8 +287,9 @@
         quorate_scripts: [delete-nodes]
         quorate_with:
           NODES: >-
-            {% for host in ansible_play_hosts if not hostvars[host].quorate_kubelet.stat.exists %}{{ hostvars[host].quorate_node }} {% endfor %}
-            {{ quorate_plan.REPLACED_HOSTS.split() | map('extract', hostvars, 'quorate_node') | join(' ') }}
+            {% for pair in quorate_plan.SUCCESSORS.split() %}{% set nodes = pair.split('=') | map('extract', hostvars, 'quorate_node') | list %}
+            {{ nodes | join('=') if nodes[0] != nodes[1] else '' }} {% endfor %}
+            {% for host in ansible_play_hosts if not hostvars[host].quorate_kubelet.stat.exists %}{{ hostvars[host].quorate_node }}={{ hostvars[host].quorate_node }} {% endfor %}
       when: inventory_hostname == groups['etcd'][0]
 
 - name: End the preparation

@@ -160,7 +160,7 @@ if [ -e "$here/finished" ]; then
 fi
 
 # Detect a missing playbook now, before etcd is stopped.
-for playbook in recover-k8s-control-plane.yml "$here/preflight.yml" "$here/prepare.yml" "$here/verify.yml"; do
+for playbook in recover-k8s-control-plane.yml "$here/preflight.yml" "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml"; do
   if [ ! -f "$playbook" ]; then
     # guard: recover-outside-kubespray
     fail "$playbook not found in $(pwd). Run this script from the kubespray directory, or run: KUBESPRAY_DIR=DIR $0"
@@ -217,8 +217,8 @@ print_result() {
     printf '  - %s\n' 'In hosts.ini, set etcd_member_name=taco-m2 for taco-m2.'
     printf '  - %s\n' 'In hosts.ini, set etcd_member_name=taco-m3 for taco-m3.'
     printf '  - %s\n' 'In hosts.ini, set etcd_member_name=taco-w2 for taco-w2.'
-    printf '  - %s\n' 'Add the Node labels and taints of taco-m1, taco-m2, taco-m3 that the inventory does not set.'
     printf '  - %s\n' 'Restart your own controllers and operators, because their caches may hold data from before the restore.'
+    printf '  - %s\n' 'If a Quorate project declares this cluster, run in it: quorate capture --update --inventory hosts.ini'
     [ ! -d "$here/preserved" ] || echo "$here/preserved has the cluster's keys. Delete it when you no longer need it."
   elif [ "$only_preflight" = no ] && [ -e "$here/started" ]; then
     printf '\n%s\n' "The recovery did not finish. Fix the error above, then run $here/recover.sh again to resume it." >&2

@@ -1,8 +1,10 @@
 # Checks that the cluster works for its clients, and writes the result to verify.txt. It changes nothing on the hosts, and can be run at
-# any time with the same inventory.
+# any time in kubespray's directory, with the same inventory and variables.
 - name: Check that etcd has exactly the expected members, and that all vote
   hosts: [taco-w1, taco-m1, taco-m2, taco-m3, taco-w2]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -25,6 +27,8 @@
 - name: Check that every API server responds
   hosts: [taco-m1, taco-m2, taco-m3]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -39,6 +43,8 @@
 - name: Find the Nodes that must be Ready
   hosts: [taco-m1, taco-m2, taco-m3]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -60,6 +66,8 @@
 - name: Check that the cluster is live
   hosts: [taco-m1]
   become: true
+  # Only the role's defaults are wanted, such as the route through the bastion.
+  roles: [{role: kubespray/roles/kubespray-defaults, when: false}]
   gather_facts: false
   any_errors_fatal: true
   vars_files: [settings.yml]
@@ -85,7 +93,7 @@
   tasks:
     - name: Write verify.txt
       copy:
-        content: "{{ hostvars[quorate_plan.CONTROL_PLANE_HOSTS.split()[0]].quorate_result.stdout }}\n"
+        content: "{{ hostvars[quorate_plan.CONTROL_PLANE_HOSTS.split()[0]].quorate_result.stdout }}\n{{ hostvars[quorate_plan.CONTROL_PLANE_HOSTS.split()[0]].quorate_labels.stdout | default('') }}"
         dest: "{{ playbook_dir }}/verify.txt"
         mode: "0600"
       changed_when: false

@@ -20,7 +20,7 @@ describe("the guards of a kubespray recovery", function () {
     return result.stdout;
   }
   const play = (out: string, name: string) =>
-    runUnchanging(2, suite.tools.playbook, "-i", join(out, "hosts.ini"), join(out, name));
+    runUnchanging(2, "env", "-C", __dirname, suite.tools.playbook, "-i", join(out, "hosts.ini"), join(out, name));
   const fires = (guard: string, when: string, test: () => Promise<void>) =>
     it(`stop the playbook ${when} [guard: ${guard}]`, test);
 

@@ -15,6 +15,7 @@
 - name: Recover etcd
   hosts: etcd[0]
   gather_facts: false
+  roles: [kubespray_defaults]
   vars_files: [vars.yml]
   tasks:
     - name: Ask every host of group etcd for its health
@@ -77,6 +78,7 @@
 - name: Recover the control plane
   hosts: kube_control_plane[0]
   gather_facts: false
+  roles: [kubespray_defaults]
   tasks:
     - name: Delete the broken Nodes through the endpoint in admin.conf
       command: "kubectl delete node {{ item }}"
@@ -91,6 +93,7 @@
   hosts: etcd
   gather_facts: false
   any_errors_fatal: true
+  roles: [kubespray_defaults]
   vars_files: [vars.yml]
   tasks:
     - name: Certificates
@@ -161,6 +164,7 @@
 - name: Rebuild the control plane
   hosts: kube_control_plane
   gather_facts: false
+  roles: [kubespray_defaults]
   any_errors_fatal: true
   tasks:
     - name: Initialize the first host

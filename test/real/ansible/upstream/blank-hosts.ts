@@ -60,7 +60,7 @@ export const stackedLayout: Layout = {
 const etcdDirectory = "etcd-v3.5.21-linux-amd64";
 
 /** Returns the hosts of a layout's inventory. */
-export function inventoryHosts({ controlPlane, etcd, workers }: Layout): readonly string[] {
+function inventoryHosts({ controlPlane, etcd, workers }: Layout): readonly string[] {
   return [...new Set([...controlPlane, ...etcd, ...workers])];
 }
 
@@ -77,7 +77,11 @@ export async function openBlankHosts(layout: Layout) {
   const etcdArchive = await packEtcd(built.etcd.directory);
   const site = await openSite({
     slot: 50,
-    hostNames: [...inventoryHosts(layout), ...[layout.loadBalancer ?? []].flat(), ...(layout.hasBastion ? ["bastion"] : [])],
+    hostNames: [
+      ...inventoryHosts(layout),
+      ...[layout.loadBalancer ?? []].flat(),
+      ...(layout.hasBastion ? ["bastion"] : []),
+    ],
     trees: ["containerd-1", "kubespray"],
     programs: [
       ...["kubeadm", "kubelet", "kubectl"].map((name) => ({

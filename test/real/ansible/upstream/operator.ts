@@ -13,6 +13,7 @@ import { typePage } from "../../../pages/typed-row";
 import { declare } from "../../lab/etcd-project";
 import { labOrSkip, openTimeoutMs, waitUntil } from "../../lab/lab";
 import { logCommand, Project } from "../../lab/project";
+import { runProcess } from "../../lab/run-process";
 import type { Layout } from "./blank-hosts";
 import { openUpstreamLab, type UpstreamLab } from "./upstream-lab";
 
@@ -55,7 +56,7 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
     const terminal = new Terminal(project.folder, { cwd: project.folder, env, timeoutMs: caseTimeoutMs });
     await terminal.type(`alias quorate=${join(packageRoot, "bin/quorate.js")}`);
     const paths = {
-      "inventory/prod/hosts.ini": lab.inventory,
+      "inventory/prod/hosts.ini": `${lab.inventory} --extra-vars ${lab.extraVars}`,
       "~/kubespray": lab.checkout,
     };
     await typePage(
@@ -65,15 +66,44 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
     );
   }
 
+  /** Runs the command that `pattern` finds in printed text, in the project's directory. */
+  async function type(printed: string, pattern: RegExp, more = ""): Promise<string> {
+    const command = `${pattern.exec(printed)?.[1] ?? expect.fail(printed)} ${more}`;
+    const env = Object.entries(project.environment).map(([name, value]) => `${name}=${value}`);
+    const text = `quorate() { ${join(packageRoot, "bin/quorate.js")} "$@"; }; exec 2>&1; ${command}`;
+    const { exitCode, stdout } = await runProcess("env", ["-C", project.folder, ...env, "sh", "-c", text]);
+    logCommand(`$ ${command}\n${stdout.slice(-6000)}--> ${exitCode}\n\n`);
+    expect(exitCode, stdout.slice(-8000)).to.equal(0);
+    return stdout;
+  }
+
+  /** Starts a pod on the worker. Returns a check that it still has the same process, and no restart. */
+  async function watchPod() {
+    const [worker = ""] = lab.layout.workers;
+    const overrides = JSON.stringify({ spec: { nodeName: worker, hostNetwork: true } });
+    await lab.kubectl(`run app --image=registry.local/app:1 --image-pull-policy=Never --overrides='${overrides}'`);
+    await lab.kubectl("wait --for=condition=Ready pod/app --timeout=120s");
+    const state = async () => [
+      await lab.host(worker).run("pgrep -x app"),
+      await lab.kubectl("get pod app -o jsonpath={.metadata.uid}/{.status.containerStatuses[0].restartCount}"),
+    ];
+    const before = await state();
+    return async () => expect(await state()).to.deep.equal(before);
+  }
+
   const expectHealthy = (...nodes: readonly string[]) =>
     waitUntil("doctor finds nothing", () => project.succeed("doctor", ...nodes), { deadlineMs: 240_000 });
+
+  function removeProject(): void {
+    project.remove();
+    mkdirSync(project.folder, { mode: 0o700 });
+  }
 
   /** Runs `init` with the site's inventory, and returns its output and the stack's config. */
   async function adopt() {
     await expectHealthy("--inventory", lab.inventory);
     // init needs an empty directory.
-    project.remove();
-    mkdirSync(project.folder, { mode: 0o700 });
+    removeProject();
     const printed = await project.succeed("init", "--inventory", lab.inventory);
     mkdirSync(join(project.folder, "state"));
     const { config } = parse(readFileSync(join(project.folder, "stacks/Pulumi.prod.yaml"), "utf8"));
@@ -86,14 +116,20 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
 
   return {
     adopt,
+    removeProject,
     expectHealthy,
     lab,
     project,
     output,
     runScript,
+    type,
     typeFromPage,
+    watchPod,
     generate: (...args: readonly string[]) =>
-      project.succeed("inventory", "-i", lab.inventory, "--kubespray-dir", lab.checkout, "-o", output, ...args),
+      project.succeed(
+        ...["inventory", "-i", lab.inventory, "--extra-vars", lab.extraVars],
+        ...["--kubespray-dir", lab.checkout, "-o", output, ...args],
+      ),
     async recover(): Promise<string> {
       const { exitCode, printed, tail } = await runScript();
       expect(exitCode, tail).to.equal(0);

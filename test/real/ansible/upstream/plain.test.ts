@@ -110,6 +110,7 @@ describe("a recovery with the real kubespray", function () {
     const settings = {
       topology: "kubespray",
       inventory: lab.inventory,
+      extraVars: [lab.extraVars],
       kubesprayDirectory: lab.checkout,
       output,
       observe: true,

@@ -10,7 +10,7 @@ import { skipped } from "../../lab/requirements";
 import { outputOf, runProcess } from "../../lab/run-process";
 import { loadDisks, saveDisks } from "../../lab/saved-disks";
 import { kubesprayTools } from "../ansible";
-import { inventoryHosts, type Layout, openBlankHosts } from "./blank-hosts";
+import { type Layout, openBlankHosts } from "./blank-hosts";
 
 export type UpstreamLab = Extract<Awaited<ReturnType<typeof openUpstreamLab>>, { kind: "upstream" }>;
 
@@ -21,7 +21,7 @@ const skippedTags = [
   "external-cloud-controller",
   "external-provisioner",
   "ingress-controller",
-  "network",
+  "cilium",
   "policy-controller",
 ];
 
@@ -34,6 +34,7 @@ export async function openUpstreamLab(layout: Layout) {
   const { directory: checkout, tools } = kubespray;
   const directory = join(dirname(site.sshConfig), "operator");
   const inventory = join(directory, "site/hosts.ini");
+  const extraVars = join(directory, "site/extra-vars.yml");
   const key = join(dirname(site.sshConfig), "site-key");
   await outputOf("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "site", "-f", key]);
   const siteVars = readFileSync(join(__dirname, "site-vars.yml"), "utf8");
@@ -57,7 +58,7 @@ export async function openUpstreamLab(layout: Layout) {
 
   /** Runs cluster.yml with the site's own inventory. */
   async function runClusterPlaybook(): Promise<void> {
-    const result = await run(tools.playbook, "-b", "-i", inventory, "cluster.yml");
+    const result = await run(tools.playbook, "-b", "-i", inventory, "-e", `@${extraVars}`, "cluster.yml");
     expect(result.exitCode, result.stdout.slice(-8000) + result.stderr).to.equal(0);
   }
 
@@ -68,7 +69,9 @@ export async function openUpstreamLab(layout: Layout) {
     cpSync(join(checkout, "inventory/sample/group_vars"), join(directory, "site/group_vars"), { recursive: true });
     const listed = new Set<string>();
     const entry = (name: string) =>
-      listed.has(name) || !listed.add(name) ? name : `${name} ansible_host=${host(name).address} ip=${host(name).address}`;
+      listed.has(name) || !listed.add(name)
+        ? name
+        : `${name} ansible_host=${host(name).address} ip=${host(name).address}`;
     const sections = {
       kube_control_plane: layout.controlPlane.map(entry),
       ...(layout.etcd === layout.controlPlane
@@ -82,7 +85,7 @@ export async function openUpstreamLab(layout: Layout) {
     write("id_site", readFileSync(key, "utf8"));
     write("ssh_config", `UserKnownHostsFile ${site.knownHosts}\n`);
     const balancer = layout.loadBalancer && { address: host(layout.loadBalancer).address, port: 8443 };
-    const { kube_encrypt_secret_data, ...variables } = {
+    const { kube_encrypt_secret_data, sysctl_minimum_values, ...variables } = {
       ...parse(siteVars),
       ...layout.variables,
       etcd_binary_checksum: etcdChecksum,
@@ -94,6 +97,8 @@ export async function openUpstreamLab(layout: Layout) {
       ansible_ssh_private_key_file: "{{ inventory_dir }}/id_site",
       ansible_ssh_extra_args: "-F {{ inventory_dir }}/ssh_config",
     };
+    // A task sets this variable, so only -e keeps kubespray away from the kernel that the hosts share.
+    write("extra-vars.yml", stringify({ sysctl_minimum_values }));
     // The sample sets some of these for k8s_cluster, which an etcd-only host is not in.
     write("group_vars/all/site.yml", stringify({ ...connection, ...variables }));
     write("group_vars/k8s_cluster/site.yml", stringify({ ...variables, kube_encrypt_secret_data }));
@@ -154,6 +159,7 @@ export async function openUpstreamLab(layout: Layout) {
     checkout,
     directory,
     inventory,
+    extraVars,
     environment,
     host,
     run,
