@@ -43,14 +43,15 @@ describe("recover.sh with real Ansible", function () {
     writeRecovery(order.folder, result.files, order.site);
     const tasks = [{ raw: `echo {{ secret }} >> ${join(folder, "played")}` }];
     const play = JSON.stringify([{ hosts: "cp1", connection: "local", become: false, gather_facts: false, tasks }]);
-    writeFiles(folder, { "out/prepare.yml": play, "out/verify.yml": play, "tree/recover-control-plane.yml": play });
+    for (const name of ["out/prepare", "out/finish", "out/verify", "tree/recover-control-plane"])
+      writeFiles(folder, { [`${name}.yml`]: play });
   }
 
   it("opens vaulted variables with a password file that is named by a relative path", () => {
     writeSite(kubesprayTag());
     const { status, stdout, stderr } = run("out/recover.sh", "--vault-id", "site@password");
     expect(status, stdout + stderr).to.equal(0);
-    expect(readFileSync(join(folder, "played"), "utf8")).to.equal("opened\n".repeat(3));
+    expect(readFileSync(join(folder, "played"), "utf8")).to.equal("opened\n".repeat(4));
   });
 
   it("lets the tree of an unknown release refuse the Ansible version before any playbook runs", () => {

@@ -20,13 +20,15 @@ describe("a recovery with the real kubespray, if kubeadm runs etcd", function ()
     await expectSamePod();
   });
 
-  it("regains the quorum with quorate restore, and then rebuilds two masters", async () => {
+  it("regains the quorum with quorate restore, and then rebuilds two masters, one at a new address", async () => {
     const { lab, removeProject, generate, runScript, recover, type, expectRecovered, watchPod } = await start();
     removeProject();
     const expectSamePod = await watchPod();
     await lab.reinstall("node1", "node2");
+    const address = `${lab.subnet}.21`;
+    await lab.readdress(lab.host("node1"), address);
     await lab.waitForNoLeader("node3");
-    const printed = await generate("--observe", "--survivor", "node3");
+    const printed = await generate("--observe", "--replace", `node1=node1:${address}`, "--survivor", "node3");
     expect((await runScript(["--preflight"])).tail).to.contain("problem: restore-first");
     const restore = /quorum: (quorate restore .*)/;
     const refusal = await type(printed, restore, "--yes").catch(String);
