@@ -109,6 +109,8 @@ export interface KubesprayTree {
   readonly playbook?: string | undefined;
   /** Directory of the checkout; undefined if only the version is known. */
   readonly directory?: string | undefined;
+  /** Set for a tacoplay checkout that has kubespray's roles itself, instead of in `kubespray/`. */
+  readonly hasOwnRoles?: boolean | undefined;
   /** The Ansible range declared in the checkout; undefined if it declares none, or only the version is known. */
   readonly ansibleBound?: AnsibleBound | undefined;
 }

@@ -30,7 +30,12 @@ export function sampleArgs(variant: number): Readonly<Record<string, JsonObject>
     ...all,
     ControlPlane: { ...all.ControlPlane, staticPods: { shared: pod }, services: { kubelet: { manager: "systemd" } } },
     RecoveryInventory: { ...inventory, ansible },
-    KubesprayRecovery: { ...inventory, run: true, ...(variant < 2 ? { virtualenv } : { ansible }) },
+    KubesprayRecovery: {
+      ...inventory,
+      brokenGroups: false,
+      run: true,
+      ...(variant < 2 ? { virtualenv } : { ansible }),
+    },
     AcceptanceChecks: { checks: [check("first"), check("second")], triggers: ["repair"], always: false },
   };
 }

@@ -123,6 +123,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       observe: true,
       sshConfig: "ssh_config",
       followUp: true,
+      brokenGroups: true,
       run: false,
       ansible: "ansible-playbook",
       virtualenv: { folder: "venv" },
@@ -240,6 +241,7 @@ describe("the configuration of a stack", function () {
         expect(stack.others, "another value to try").to.have.property(key);
         // These keys have an effect only together with another one.
         const needed = {
+          brokenGroups: { run: false },
           etcdPassword: { etcd },
           backupKey: { etcd: { ...etcd, restore } },
           secretFiles: { files: stack.others.files },

@@ -55,8 +55,8 @@ export function deriveRecovery(site: Site, request: RecoveryRequest, facts: Etcd
     notes: recoveryNotes(situation, chosen, derived).map(({ cause }) => cause),
     followUp: followUpWork(situation, derived).tasks,
   };
-  const restoreCommand = firstRestore(situation)?.command;
-  const files = filesOf(new Map(texts).set("PROOF.md", renderProof(situation, proof, command, restoreCommand)));
+  const { command: restoreCommand, commandInProgram } = firstRestore(situation) ?? {};
+  const files = filesOf(new Map(texts).set("PROOF.md", renderProof(situation, proof, command, commandInProgram)));
   return { kind: "proven", files, proof, command: outside.playbook, ...knownFields({ restoreCommand }) };
 }
 

@@ -34,7 +34,8 @@ export function readKubesprayTree(directory: string, flavor: Flavor, given: Kube
       hint: "specify the version with --kubespray-version vX.Y.Z",
     });
   }
-  return { ...version, playbook, directory: resolve(directory), ansibleBound: statedAnsibleBound(root) };
+  const tree = { ...version, playbook, directory: resolve(directory), ansibleBound: statedAnsibleBound(root) };
+  return flavor === "taco" && root === directory ? { ...tree, hasOwnRoles: true } : tree;
 }
 
 /** galaxy.yml can be one release off, and a fork may have its own numbers. */

@@ -60,9 +60,11 @@ export function recoveryCommand({ request, site, traits, hasQuorum, isStacked, c
 
 /** Returns the directory that a host's `inventory_dir` names in the site, for an inventory in the recovery directory. */
 export function siteDirectoryOf({ program }: RecoveryRequest, { position }: InventoryHost): string {
-  const directory = dirname(resolve(position.file));
-  const inner = fromProgram(program, directory);
-  return inner === undefined ? directory : `{{ inventory_file | dirname }}/${program?.fromOutput}/${inner}`;
+  const file = resolve(position.file);
+  const inner = fromProgram(program, file);
+  return inner === undefined
+    ? dirname(file)
+    : `{{ inventory_file | dirname }}/${program?.fromOutput}/${dirname(inner)}`;
 }
 
 /** Keeps `inventory_dir` at the site, where its ssh keys, credentials and patches are. */

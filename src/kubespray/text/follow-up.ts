@@ -6,6 +6,7 @@ import { addressNames, hasAddress } from "../derive/broken-hosts";
 import type { DerivedInventory } from "../derive/derive";
 import type { Situation } from "../derive/situation";
 import { type HostEdit, patchInventory } from "./inventory-patch";
+import { fromProgram } from "./program-paths";
 
 export const patchName = "inventory.patch";
 
@@ -18,7 +19,10 @@ export function followUpWork(situation: Situation, derived: DerivedInventory) {
   if (patch !== undefined) {
     // patch changes its directory before it opens the file.
     const file = relative(patch.directory, join(dirname(request.inventoryAs), patchName));
-    tasks.push(`To make those edits, run: patch -d ${quoteWord(patch.directory)} -p1 -i ${quoteWord(file)}`);
+    const { program } = request;
+    const isMoving = program !== undefined && fromProgram(program, site.sources?.[0] ?? "") !== undefined;
+    const directory = isMoving ? relative(program.directory, patch.directory) || "." : patch.directory;
+    tasks.push(`To make those edits, run: patch -d ${quoteWord(directory)} -p1 -i ${quoteWord(file)}`);
   }
   for (const [oldHost, newHost] of situation.renamed)
     if (site.variablesFiles.some(({ kind, owner }) => kind === "host" && owner === oldHost))
@@ -36,7 +40,9 @@ export function followUpWork(situation: Situation, derived: DerivedInventory) {
     tasks.push(
       "Restart your own controllers and operators, because their caches may hold data from before the restore.",
     );
-  const sources = (site.sources ?? [site.inventory.path]).map((path) => `--inventory ${quoteWord(path)}`);
+  const sources = (site.sources ?? [site.inventory.path]).map(
+    (path) => `--inventory ${quoteWord(fromProgram(request.program, path) ?? path)}`,
+  );
   tasks.push(`If a Quorate project declares this cluster, run in it: quorate capture --update ${sources.join(" ")}`);
   return { tasks, patch };
 }

@@ -53,8 +53,8 @@ export function renderPlaybooks(
   return render("settings.yml", settingsOf(planOf(situation, derived), situation.request.program));
 }
 
-function rolesOf({ request }: Situation): string {
-  return request.flavor === "taco" ? "kubespray/roles" : "roles";
+function rolesOf({ request, tree }: Situation): string {
+  return request.flavor === "taco" && tree.hasOwnRoles !== true ? "kubespray/roles" : "roles";
 }
 
 /** A path in the project is stored relative to the recovery directory, and Ansible makes it absolute. */

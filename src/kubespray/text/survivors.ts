@@ -5,6 +5,7 @@ import { quoteWord } from "../../core/quote";
 import type { Situation } from "../derive/situation";
 import { type Inventory, inventoryFileName } from "../inventory";
 import { siteDirectoryOf } from "./command";
+import { fromProgram } from "./program-paths";
 
 export const afterFirstRestore =
   'Once it prints "etcd was restored", go on with recover.sh, which also repairs an endpoint on a lost master (endpoint-unreachable).';
@@ -33,5 +34,11 @@ export function firstRestore({ site, request, brokenEtcd, isRestoredFirst }: Sit
     ...["quorate", "restore", ...sources.flatMap((file) => ["--inventory", file])],
     ...(source.kind === "survivor" ? ["--survivor", source.host] : ["--snapshot", source.path]),
   ];
-  return { path, inventory, command: words.map(quoteWord).join(" ") };
+  const text = (all: readonly string[]): string => all.map(quoteWord).join(" ");
+  return {
+    path,
+    inventory,
+    command: text(words),
+    commandInProgram: text(words.map((word) => fromProgram(request.program, word) ?? word)),
+  };
 }

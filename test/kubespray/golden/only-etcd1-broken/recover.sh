@@ -334,7 +334,7 @@ check_syntax() {
   rm "$here/syntax-check.log"
 }
 
-check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$here/verify.yml" "$@"
+check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml" "$@"
 check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane "$@"
 
 # Facts from before the outage may be wrong, so the recovery has its own cache.

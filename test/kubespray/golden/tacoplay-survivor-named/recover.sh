@@ -338,7 +338,7 @@ check_syntax() {
   rm "$here/syntax-check.log"
 }
 
-check_syntax ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml "$here/prepare.yml" "$here/verify.yml" "$@"
+check_syntax ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml" "$@"
 check_syntax ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml recover-k8s-control-plane.yml --limit etcd,kube_control_plane -e etcd_retries=10 --skip-tags=external-provisioner "$@"
 
 # Facts from before the outage may be wrong, so the recovery has its own cache.

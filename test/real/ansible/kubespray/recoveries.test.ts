@@ -72,7 +72,7 @@ describe("a kubespray recovery with real Ansible and real etcd", function () {
         await suite.bench.reprovision(0);
         const out = suite.bench.writeByQuorate({ brokenEtcd: ["node1"] }, undefined, ["etcd2", "etcd1", "etcd3"]);
         const args = ["-b", "-i", join(out, "hosts.ini"), join(out, "prepare.yml")];
-        const result = await suite.bench.runClean(suite.tools.playbook, args);
+        const result = await suite.bench.runClean("env", ["-C", __dirname, suite.tools.playbook, ...args]);
         expect(result.exitCode, result.stdout + result.stderr).to.equal(0);
         const members = await suite.lab.etcdctl("member list", suite.host(1));
         expect(members.match(/etcd\d/g)).to.have.members(["etcd2", "etcd3"]);
