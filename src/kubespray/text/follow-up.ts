@@ -1,6 +1,6 @@
 // Lists what is left to do after a kubespray recovery: the edits of the site's inventory, and the update of a Quorate project.
 
-import { dirname, join, relative } from "node:path";
+import { dirname, isAbsolute, join, relative } from "node:path";
 import { quoteWord } from "../../core/quote";
 import { addressNames, hasAddress } from "../derive/broken-hosts";
 import type { DerivedInventory } from "../derive/derive";
@@ -17,11 +17,12 @@ export function followUpWork(situation: Situation, derived: DerivedInventory) {
   const patch = edits.length === 0 || request.withBrokenGroups ? undefined : patchInventory(site, edits);
   const tasks = edits.map((edit) => `In ${site.inventory.path}, ${describeEdit(edit)}.`);
   if (patch !== undefined) {
-    // patch changes its directory before it opens the file.
-    const file = relative(patch.directory, join(dirname(request.inventoryAs), patchName));
     const { program } = request;
     const isMoving = program !== undefined && fromProgram(program, site.sources?.[0] ?? "") !== undefined;
     const directory = isMoving ? relative(program.directory, patch.directory) || "." : patch.directory;
+    const written = join(dirname(request.inventoryAs), patchName);
+    // patch changes its directory before it opens the file.
+    const file = program === undefined && isAbsolute(written) ? written : relative(patch.directory, written);
     tasks.push(`To make those edits, run: patch -d ${quoteWord(directory)} -p1 -i ${quoteWord(file)}`);
   }
   for (const [oldHost, newHost] of situation.renamed)
