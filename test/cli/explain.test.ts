@@ -47,7 +47,10 @@ describe("quorate explain", () => {
   it("prints the local paths of the guides that mention a code", async () => {
     const { out } = await explain("etcd-disk-full");
     const files = [...out.matchAll(/ (\/.+\.md)$/gm)].map(([, file = ""]) => file);
-    expect(files.map((file) => path.basename(file))).to.include("full-disk.md");
+    expect(files.map((file) => path.basename(file)))
+      .to.include("full-disk.md")
+      .and.not.include("codes.md");
+    expect((await explain("key-only-in-memory")).out).to.contain("reference/encryption-keys.md");
     for (const file of files) expect(fs.readFileSync(file, "utf8")).to.match(/[`(]etcd-disk-full[`)]/);
   });
 

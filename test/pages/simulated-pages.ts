@@ -184,6 +184,7 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
         mkdirSync(join(folder, "inventory/prod"), { recursive: true });
         writeFileSync(join(folder, "inventory/prod/hosts.ini"), kubesprayHosts);
       },
+      shows: /^Plan: etcd has quorum[\s\S]*^To run both: .*recovery\/recover\.sh$/m,
     },
     { types: "quorate inventory -i inventory/prod/hosts.ini --replace m1=m1:" },
     { types: "quorate inventory -i inventory/prod/hosts.ini --broken-etcd m1,m2 " },

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { packageRoot } from "../../core/package-root";
 
 const docs = join(packageRoot, "docs");
+/** These pages list every code or option, so they are no guide to one. */
+const generated = ["codes.md", "commands.md", "consents.md", "resources.md", "stack.md"];
 
 export interface Guide {
   readonly title: string;
@@ -12,20 +14,22 @@ export interface Guide {
   readonly file: string;
 }
 
-/** Returns the guides that mention a code, sorted by file name. */
+let pages: readonly (Guide & { readonly text: string })[] | undefined;
+
+/** Returns the guides that mention a code: the procedures first, then the rules. */
 export function guidesForCode(code: string): readonly Guide[] {
-  const files = [
-    ...readdirSync(join(docs, "how-to"))
-      .sort()
-      .map((name) => join("how-to", name)),
-    "troubleshooting.md",
-  ];
-  return files.flatMap((file) => {
+  pages ??= [...pagesIn("how-to"), "troubleshooting.md", ...pagesIn("reference")].map((file) => {
     const text = readFileSync(join(docs, file), "utf8");
-    return [`\`${code}\``, `(${code})`].some((named) => text.includes(named))
-      ? [{ title: text.slice(2, text.indexOf("\n")), file }]
-      : [];
+    return { title: text.slice(2, text.indexOf("\n")), file, text };
   });
+  return pages.filter(({ text }) => text.includes(`\`${code}\``) || text.includes(`(${code})`));
+}
+
+function pagesIn(directory: string): readonly string[] {
+  return readdirSync(join(docs, directory))
+    .filter((name) => !generated.includes(name))
+    .sort()
+    .map((name) => join(directory, name));
 }
 
 /** Returns the absolute path of a guide. */
