@@ -10,8 +10,6 @@ export interface Figure {
   readonly against?: { readonly name: string; readonly theirs: readonly number[] };
   /** The target. A figure without one is only reported. */
   readonly atMost?: number;
-  /** Marks a figure for the main table of docs/performance.md. Its name must be clear without its benchmark. */
-  readonly isHeadline?: boolean;
 }
 
 export type Point = readonly [x: number, y: number];

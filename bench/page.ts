@@ -15,42 +15,92 @@ const panel = { width: 460, height: 290 };
 /** The Okabe-Ito palette, which is safe for colour-blind readers. */
 const color = ["#0072b2", "#d55e00", "#009e73", "#cc79a7"];
 
-/** The scenario of each benchmark, shown above its results. */
-const descriptions: Readonly<Record<string, string>> = {
-  drift:
-    "A drift check of 30 real hosts, each with its own sshd, systemd and containerd. Both sides check two services, two files, the manifests and etcd's directory.",
-  member:
-    "One of three PKS masters has lost its etcd data, and its member is replaced. The script runs the same commands without checks.",
-  "member-large":
-    "The same replacement with a database of 8 GB, in 80,000 values of 100 kB. The three masters share one real disk. Both sides save and verify a snapshot. Quorate also computes its checksum, and compares the members' data hashes.",
-  "member-distant":
-    "The same replacement with a small database. Both sides reach the masters through a TCP relay that adds 150 ms to each round trip. The links between the masters have no delay.",
-  kubespray:
-    "An etcd-only host of a cluster that kubespray set up has lost its data, and its member is replaced. The baseline downloads nothing, and its time leaves out Quorate's preflight and preparation.",
-  "snapshot-transfer":
-    "A kubespray recovery moves a snapshot with Ansible, as a user who needs sudo. The memory is the peak of the summed proportional set size, sampled ten times a second: of Ansible and its ssh processes on the controller, and of everything but etcd on the host.",
-  outages:
-    "Six outages of one adopted kubeadm node. The repair begins 5 s after the fault has taken effect. The time ends when the API server is ready and the scheduler answers. The twenty differences are tighter modes, whose revert `up` holds.",
-  quorum:
-    "Two of three kubeadm control-plane nodes have lost their etcd data. The cluster is rebuilt from the third node. The time ends when three members vote and three API servers are ready.",
-  "node-cpu":
-    "The CPU time that observations cost a whole kubeadm node, including sshd, openssl, etcd, containerd and processes started in containers. Idle use is subtracted. Network interrupts and the operator's machine are not counted. Every third round of the repair follows a change to the node.",
-  backup:
-    "The data is synthetic, and the store is a directory unless stated. Unlike its baseline, `backup create` also archives the nodes' files, checks the encryption keys and reads the stored files back.",
-  listing:
-    "The snapshot reader writes the kind, namespace and name of each object to a file. Objects have 0.5 to 7 kB, a tenth are custom resources, and a sixth of the records are older revisions. The file is in the page cache. The time includes the start of Node.js.",
-  pod: "The API server's manifest is missing on a single kubeadm node, and is restored.",
-  preview: "A preview of a stack whose resources are services on simulated nodes.",
-  files: "A preview of one healthy kubeadm node, in the projects that `init` and `init --no-files` create.",
-  inventory:
-    "`quorate inventory` reads an inventory, then writes and verifies a recovery. `ansible-inventory --list` only reads it.",
-  rehearsal:
-    "`quorate rehearse` simulates the repair of members that have lost their disks, with one more fault in each case.",
-  fleet: "`quorate fleet doctor` and `quorate fleet preview` on simulated clusters of five nodes each.",
-  foundation:
-    "A simulated Cloud Foundry loses a zone with a tenth of its VMs. In the drill, one more cell is lost a day later.",
-  database:
-    "One of three etcd members survives. Its snapshot is saved, verified, downloaded and restored, and the other two members rejoin. The project comes from `init`, so it declares the nodes' files.",
+interface Selection {
+  readonly scenario: string;
+  /** Matches the names of the figures that help a user decide. */
+  readonly figures: RegExp;
+  /** True if the baseline is another run of Quorate, which only developers compare with. */
+  readonly hidesBaseline?: true;
+}
+
+/** The benchmarks that the page shows. */
+const shown: Readonly<Record<string, Selection>> = {
+  member: {
+    scenario:
+      "One of three PKS masters has lost its etcd data, and its member is replaced. The script runs the same commands without checks.",
+    figures: /^(replace a member, whole command|replace a member, with a printed preview)/,
+  },
+  "member-large": {
+    scenario:
+      "The same replacement with a database of 8 GB, in 80,000 values of 100 kB. The three masters share one real disk. Both sides save and verify a snapshot. Quorate also computes its checksum, and compares the members' data hashes.",
+    figures: /^(replace a member with 8 GB|memory while replacing)/,
+  },
+  "member-distant": {
+    scenario:
+      "The same replacement with a small database. Both sides reach the masters through a TCP relay that adds 150 ms to each round trip. The links between the masters have no delay.",
+    figures: /^(replace a member, with 150 ms)/,
+  },
+  quorum: {
+    scenario:
+      "Two of three kubeadm control-plane nodes have lost their etcd data. The cluster is rebuilt from the third node. The time ends when three members vote and three API servers are ready.",
+    figures: /^(lost quorum of three)/,
+  },
+  outages: {
+    scenario:
+      "Six outages of one adopted kubeadm node. The repair begins 5 s after the fault has taken effect. The time ends when the API server is ready and the scheduler answers. The twenty differences are tighter modes, whose revert `up` holds.",
+    figures: /^(end an outage)/,
+  },
+  kubespray: {
+    scenario:
+      "An etcd-only host of a cluster that kubespray set up has lost its data, and its member is replaced. The baseline downloads nothing, and its time leaves out Quorate's preflight and preparation.",
+    figures: /^(replace a member of a kubespray)/,
+  },
+  "snapshot-transfer": {
+    scenario:
+      "A kubespray recovery moves a snapshot with Ansible, as a user who needs sudo. The memory is the peak of the summed proportional set size, sampled ten times a second: of Ansible and its ssh processes on the controller, and of everything but etcd on the host.",
+    figures: /^(fetch 2 GB: memory on the host|upload 2 GB: memory on the controller)/,
+  },
+  "node-cpu": {
+    scenario:
+      "The CPU time that observations cost a whole kubeadm node, including sshd, openssl, etcd, containerd and processes started in containers. Idle use is subtracted. Network interrupts and the operator's machine are not counted. Every third round of the repair follows a change to the node.",
+    figures:
+      /^(node CPU for a first full observation of a kubeadm node, with crictl|node CPU for each later round of a repair, with crictl)/,
+    hidesBaseline: true,
+  },
+  database: {
+    scenario:
+      "One of three etcd members survives. Its snapshot is saved, verified, downloaded and restored, and the other two members rejoin. The project comes from `init`, so it declares the nodes' files.",
+    figures: /^(save, download and restore 2 GB|memory during the 2 GB restore)/,
+  },
+  backup: {
+    scenario:
+      "The data is synthetic, and the store is a directory. Unlike its baseline, `backup create` also archives the nodes' files, checks the encryption keys and reads the stored files back.",
+    figures: /^(back up 200 MB|back up 2 GB|memory during the 2 GB backup, all)/,
+  },
+  drift: {
+    scenario:
+      "A drift check of 30 real hosts, each with its own sshd, systemd and containerd. Both sides check two services, two files, the manifests and etcd's directory.",
+    figures: /^(drift check of 30 nodes$|drift check with curve25519|extra time with 1 of 30)/,
+  },
+  preview: {
+    scenario: "A preview of a stack whose resources are services on simulated nodes.",
+    figures: /^(preview of 1 resource|preview of 100 resources)/,
+  },
+  inventory: {
+    scenario:
+      "`quorate inventory` reads an inventory, then writes and verifies a recovery. `ansible-inventory --list` only reads it.",
+    figures: /^(5,000 hosts, ini|50,000 hosts, yaml)/,
+  },
+  rehearsal: {
+    scenario:
+      "`quorate rehearse` simulates the repair of members that have lost their disks, with one more fault in each case.",
+    figures: /^(7 members, 1 lost)/,
+  },
+  fleet: {
+    scenario: "`quorate fleet doctor` and `quorate fleet preview` on simulated clusters of five nodes each.",
+    figures: /^(preview: time per added node|preview: memory)/,
+    hidesBaseline: true,
+  },
 };
 
 function markdownTable([head = [], ...rows]: Table["rows"]): string {
@@ -63,13 +113,16 @@ function figureTable(figures: readonly Figure[]): string {
 }
 
 function section({ name, figures, tables, skipped, error }: BenchResult, measured?: string): readonly string[] {
-  const description = descriptions[name];
-  const others = figures.filter(({ isHeadline }) => !isHeadline);
+  const selection = shown[name];
+  if (selection === undefined) return [];
+  const selected = figures
+    .filter((figure) => selection.figures.test(figure.name))
+    .map(({ against, ...figure }) => (against && !selection.hidesBaseline ? { ...figure, against } : figure));
   return [
     `### ${name}`,
-    ...(description === undefined ? [] : [description]),
+    selection.scenario,
     ...(measured === undefined ? [] : [measured]),
-    ...(others.length === 0 ? [] : [figureTable(others)]),
+    ...(selected.length === 0 ? [] : [figureTable(selected)]),
     ...tables.filter(({ isProfile }) => !isProfile).flatMap(({ title, rows }) => [`${title}:`, markdownTable(rows)]),
     ...skipped.map((reason) => `Skipped: ${reason}.`),
     ...(error === undefined ? [] : ["This benchmark did not finish."]),
@@ -110,18 +163,16 @@ function drawCurves(curves: readonly Curve[]): string {
   return `${svg}\n`;
 }
 
-/** Returns the page with one benchmark's section and headline rows replaced. A new section goes after the one that its name starts with. */
+/** Returns the page with one benchmark's section replaced. A new section goes after the one that its name starts with. */
 function withResult(text: string, result: BenchResult, measured: string): string {
+  if (shown[result.name] === undefined) return text;
   const [head = "", ...sections] = text.split(/^(?=### )/m);
-  const rows = figureTable(result.figures.filter(({ isHeadline }) => isHeadline)).split("\n");
-  const nameOf = (row: string) => /^\| (.+?) \|/.exec(row)?.[1];
-  const headline = head.split("\n").map((line) => rows.find((row) => nameOf(row) === nameOf(line)) ?? line);
   const indexOf = (name: string | undefined) => sections.findIndex((old) => old.startsWith(`### ${name}\n`));
   const own = indexOf(result.name);
   const fresh = `${section(result, measured).join("\n\n")}\n\n`;
   if (own >= 0) sections[own] = fresh;
   else sections.splice(indexOf(result.name.split("-")[0]) + 1, 0, fresh);
-  return headline.join("\n") + sections.join("");
+  return head + sections.join("");
 }
 
 const { values, positionals } = parseArgs({ options: { only: { type: "boolean" } }, allowPositionals: true });
@@ -148,7 +199,6 @@ if (values.only === true) {
   const parts = [
     `${before.split(mark)[0]}${mark}`,
     measured,
-    figureTable(all.flatMap(({ figures }) => figures.filter(({ isHeadline }) => isHeadline))),
     ...all.flatMap((result) => section(result)),
     "### Scaling",
     "![Charts of time by number of resources, hosts, plan steps and nodes](performance.svg)",

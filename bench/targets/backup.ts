@@ -62,14 +62,13 @@ export async function backup(bench: Bench): Promise<void> {
         unit: "s",
         ours: ours.map(({ seconds }) => seconds),
         against: { name: "etcdctl, gzip and age", theirs: theirs.map(({ seconds }) => seconds) },
-        ...(isTarget ? { atMost: 1.2, isHeadline: true } : {}),
+        ...(isTarget ? { atMost: 1.2 } : {}),
       },
       {
         name: `memory during the ${label} backup, all processes`,
         unit: "MB",
         ours: peaks.at(-1) ?? [],
         atMost: 250,
-        isHeadline: isTarget,
       },
     );
   }

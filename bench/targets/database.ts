@@ -96,7 +96,6 @@ export async function database(bench: Bench): Promise<void> {
       ours,
       against: { name: "etcdctl and scp", theirs },
       atMost: 1,
-      isHeadline: true,
     },
     {
       name: "restore 2 GB, compared with a script that also checks the data",
@@ -109,7 +108,6 @@ export async function database(bench: Bench): Promise<void> {
       unit: "MB",
       ours: repairs.map(({ megabytes }) => megabytes),
       atMost: 200,
-      isHeadline: true,
     },
   );
   bench.tables.push(stepTable("Steps of one 2 GB restore", repairs));

@@ -91,12 +91,11 @@ export async function drift(bench: Bench): Promise<void> {
     playbook && { against: { name: "ansible-playbook --check", theirs: seconds } };
   const withoutLogins = (seconds: readonly number[]) => seconds.map((all, run) => all - (logins[run] ?? Number.NaN));
   bench.figures.push(
-    { name: "drift check of 30 nodes", unit: "s", ours, isHeadline: true, ...against(theirs) },
+    { name: "drift check of 30 nodes", unit: "s", ours, ...against(theirs) },
     {
       name: "drift check of 30 nodes, without the time of the bare logins",
       unit: "s",
       ours: withoutLogins(ours),
-      isHeadline: true,
       ...against(withoutLogins(theirs)),
       ...(playbook && { atMost: 0.08 }),
     },

@@ -33,6 +33,5 @@ export async function files(bench: Bench): Promise<void> {
     ours,
     against: { name: "without files", theirs },
     atMost: 1.2,
-    isHeadline: true,
   });
 }

@@ -73,9 +73,9 @@ export async function listing(bench: Bench): Promise<void> {
         unit: "s",
         ours: ours.map(({ seconds }) => seconds),
         against: { name: "etcdutl snapshot status", theirs: theirs.map(({ seconds }) => seconds) },
-        ...(isTarget ? { atMost: 1.5, isHeadline: true } : {}),
+        ...(isTarget ? { atMost: 1.5 } : {}),
       },
-      { name: `memory while listing ${label}`, unit: "MB", ours: megabytes, atMost: 250, isHeadline: isTarget },
+      { name: `memory while listing ${label}`, unit: "MB", ours: megabytes, atMost: 250 },
     );
   }
   const [theirs = [], ours = []] = peaks;

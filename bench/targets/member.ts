@@ -71,7 +71,6 @@ export async function member(bench: Bench): Promise<void> {
       ours: repairs.map(({ seconds }) => seconds),
       against,
       atMost: 2,
-      isHeadline: true,
     },
     {
       name: "replace a member, from the first step on",
@@ -79,7 +78,6 @@ export async function member(bench: Bench): Promise<void> {
       ours: repairs.map(secondsFromFirstStep),
       against: { name: "shell script after its logins", theirs: scripts.map((run) => run.secondsFromFirstCommand) },
       atMost: 1.3,
-      isHeadline: true,
     },
     {
       name: "replace a member, with a printed preview",
@@ -87,7 +85,6 @@ export async function member(bench: Bench): Promise<void> {
       ours: previewed.map(({ seconds }) => seconds),
       against,
       atMost: 2.2,
-      isHeadline: true,
     },
   );
   bench.tables.push(stepTable("Steps of one replacement", repairs));

@@ -120,11 +120,10 @@ export async function nodeCpu(bench: Bench): Promise<void> {
       against: { name: "a full probe in each round", theirs: theirs.map((run) => run[key]) },
     });
     bench.figures.push(
-      { ...figure("node CPU for a first full observation of a kubeadm node", "first"), atMost: 0.3, isHeadline: true },
+      { ...figure("node CPU for a first full observation of a kubeadm node", "first"), atMost: 0.3 },
       {
         ...figure("node CPU for each later round of a repair", "later"),
         ...(variant === "with crictl" && { atMost: 0.05 }),
-        isHeadline: true,
       },
       figure("node CPU for a later round if nothing has changed", "unchanged"),
     );

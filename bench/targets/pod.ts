@@ -43,7 +43,6 @@ export async function pod(bench: Bench): Promise<void> {
       name: "restore a static pod, extra time compared with mv",
       unit: "s",
       ours: ours.map((seconds, run) => seconds - (theirs[run] ?? 0)),
-      isHeadline: true,
     },
   );
   bench.tables.push(stepTable("Steps of one manifest repair", repairs));

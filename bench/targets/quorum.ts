@@ -46,7 +46,6 @@ export async function quorum(bench: Bench): Promise<void> {
     name: "lost quorum of three kubeadm nodes",
     unit: "s",
     ours,
-    isHeadline: true,
     ...(hasBaseline && { against: { name: "etcd-recovery repair", theirs }, atMost: 0.45 }),
   });
   bench.tables.push(stepTable("Steps of one rebuild", repairs));
