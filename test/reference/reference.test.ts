@@ -64,5 +64,6 @@ describe("the reference", () => {
         .filter((line) => !line.startsWith("| `kind` |")),
     );
     expect(bare).to.deep.equal([]);
+    expect(pages.stack?.().match(/^\| `[^`]+` \| +\|/gm), "keys without a type").to.equal(null);
   });
 });

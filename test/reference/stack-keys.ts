@@ -37,6 +37,12 @@ export function stackPage(whole: Schema): string {
   ].join("\n\n");
 }
 
+/** The keys that only the plugin validates, with the types that describe them in resources.md. */
+const pluginTypes: Readonly<Record<string, string>> = {
+  "quorate:certificates": "[Certificates](resources.md#certificates)",
+  "quorate:backupPolicy": "[BackupPolicy](resources.md#backuppolicy)",
+};
+
 /** Definitions that are not inlined: secrets, and those that have their own section. */
 const keptReferences = ["Access", "Etcd", "secret"];
 
@@ -64,7 +70,7 @@ function rowsOf({ properties = {}, required = [] }: Schema, path: string, only: 
     const key = `${path}${name}`;
     const [text, defaultValue] = defaultIn(schema.description ?? "");
     const fallback = required.includes(name) ? "**required**" : (defaultValue ?? defaultOf(schema));
-    const row = `| \`${key}\` | ${cell(describeValue(schema))} | ${cell(fallback)} | ${cell(`${only}${text}`)} |`;
+    const row = `| \`${key}\` | ${cell(pluginTypes[key] ?? describeValue(schema))} | ${cell(fallback)} | ${cell(`${only}${text}`)} |`;
     return [row, ...rowsInside(schema, key)];
   });
 }
