@@ -217,6 +217,14 @@ describe("a site", () => {
       ]);
     });
 
+    it("caches the facts of the workers before the role deletes anything", () => {
+      const commandFor = (hosts) => stock({ ...lost("cp2"), kubesprayVersion: "v2.31.0" }, hosts).command;
+      expect(commandFor(`${threeNodes}[kube_node]\nw1 ip=10.0.0.9\n`)).to.match(
+        / playbooks\/facts\.yml && .* recover-control-plane\.yml --limit /,
+      );
+      expect(commandFor(threeNodes)).not.to.contain("facts.yml");
+    });
+
     it("is refused where the role does harm [guard: stock-recovery-harms]", () => {
       const etcdOf = (line) => ({ "group_vars/all.yml": `${line}\n` });
       const found = [

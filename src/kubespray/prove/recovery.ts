@@ -67,8 +67,11 @@ function filesOf(texts: ReadonlyMap<string, string>): readonly RenderedFile[] {
 /** Returns only the inventory with filled broken groups, its variables and its command. */
 function stockRecovery(
   { situation, derived, inventoryPath, texts }: Derivation,
-  command: RecoveryCommand,
+  recovery: RecoveryCommand,
 ): RecoveryResult {
+  // From v2.27, the playbook stops after its deletions if a host outside --limit has no cached facts.
+  const needsFacts = derived.workers.length > 0 && situation.tree.minor >= 27;
+  const command = { ...recovery, playbook: [...(needsFacts ? [recovery.facts] : []), recovery.playbook].join(" && ") };
   const harms = findRoleHarms(situation, derived);
   if (harms.length > 0) return refused(harms);
   const checked =

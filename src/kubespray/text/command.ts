@@ -49,6 +49,8 @@ export function recoveryCommand({ request, site, traits, hasQuorum, isStacked, c
     playbook: playbook.join(" "),
     /** The command for prepare.yml and verify.yml, without the playbook path. */
     preparation: base.join(" "),
+    /** Fills kubespray's fact cache. */
+    facts: [...base, isTaco ? "kubespray/playbooks/facts.yml" : "playbooks/facts.yml"].join(" "),
     /** The follow-up run of cluster.yml, without `--limit`. */
     followUp: [...base, followUp].join(" "),
     /** The paths of the kubespray playbooks to run, as passed to Ansible. */

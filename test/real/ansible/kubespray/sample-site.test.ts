@@ -36,6 +36,8 @@ ansible_ssh_extra_args: -F {{ inventory_dir }}/ssh_config
     });
     await bench.reprovision(0);
     const address = `${lab.subnet}.21`;
+    // The stand-in installs etcd's settings from this copy.
+    await moved.run(`sed -i 's/${moved.address}:/${address}:/g' /opt/mirror/etcd.env`);
     await lab.readdress(moved, address);
     await moved.run("systemctl stop kubelet");
     const project = new Project("prod");
