@@ -183,11 +183,15 @@ export function exitCodeOfError(error: unknown): number {
   return isRecoveryError(error) && error.code === "host-unreachable" ? exitCodes.unreachable : exitCodes.error;
 }
 
+/** Has the effect of `--details`. */
+export const detailsVariable = "QUORATE_DETAILS";
+
 /** Returns the terminal's width and color support. Piped output is neither wrapped nor colored. */
 export function screenOf({ stdout, env }: Pick<CommandContext, "stdout" | "env">): Screen {
-  if (stdout.isTTY !== true) return {};
+  const isBrief = !["1", "true"].includes(env[detailsVariable] ?? "");
+  if (stdout.isTTY !== true) return { isBrief };
   // A serial console reports 0 columns.
-  return { width: stdout.columns || 80, hasColour: (env.NO_COLOR ?? "") === "" };
+  return { isBrief, width: stdout.columns || 80, hasColour: (env.NO_COLOR ?? "") === "" };
 }
 
 /** Checks whether both stdin and stdout are terminals. */

@@ -52,6 +52,8 @@ type Stage = (typeof stages)[number];
 
 export const unfinishedRestoreCode = "restore-unfinished";
 
+const otherRunCodes = ["node-locked", "run-overtaken"];
+
 /** BOSH cannot reach the machines, so nothing else is known about them. */
 const machineCodes = ["agents-silent", "director-certificate-expired", "zone-down"];
 
@@ -97,6 +99,11 @@ export function chooseNextStep({ blockers, findings, repair, hasUnfinishedRestor
   };
 }
 
+/** Checks whether the step for this code changes the whole situation, so that other advice must wait for its outcome. */
+export function comesBeforeAllAdvice(code = ""): boolean {
+  return [...otherRunCodes, unfinishedRestoreCode, ...machineCodes, ...dataCodes, ...keyCodes].includes(code);
+}
+
 /** Checks whether a refusal is about which data etcd must serve. */
 export function isAboutData(blocker: Refusal): boolean {
   const { reason } = blocker;
@@ -106,7 +113,7 @@ export function isAboutData(blocker: Refusal): boolean {
 
 function stageOfRefusal(blocker: Refusal): Stage {
   const { reason } = blocker;
-  if (reason === "node-locked" || reason === "run-overtaken") return "other-run";
+  if (otherRunCodes.includes(reason)) return "other-run";
   if (machineCodes.includes(reason)) return "machines";
   if (isAboutData(blocker) || keyCodes.includes(reason)) return "data-and-keys";
   if (reason === "node-unreachable") return "access";

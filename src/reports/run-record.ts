@@ -61,6 +61,12 @@ export function oldestBackup(all: readonly { readonly backup?: NewestBackup | un
   return all.flatMap(({ backup }) => backup ?? []).sort((a, b) => b.ageSeconds - a.ageSeconds)[0];
 }
 
+export const serviceSchema = z.object({
+  health: healthSchema.describe("up: a request has succeeded. unknown: nothing proves or disproves that it serves."),
+  summary: z.string().describe("One sentence."),
+});
+export type Service = Readonly<z.infer<typeof serviceSchema>>;
+
 /** The `where` of a step or finding that concerns the whole BOSH director. */
 export const wholeDirector = "director";
 
@@ -108,6 +114,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
       .optional()
       .describe("Node name -> full days until that expiry, on the node's clock."),
     backup: newestBackupSchema.optional(),
+    service: serviceSchema.optional(),
     hashes: z
       .enum(["compared", "not-compared", "not-requested"])
       .optional()

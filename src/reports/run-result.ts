@@ -9,7 +9,14 @@ import { plannedStepSchema } from "../core/planned-step";
 import { oldFieldsOf, oldFieldsSchema } from "./old-fields";
 import { outdatedSchema } from "./outdated";
 import { healthSchema } from "./report";
-import { acceptedSchema, blockerSchema, deferredRisksSchema, newestBackupSchema, skippedSchema } from "./run-record";
+import {
+  acceptedSchema,
+  blockerSchema,
+  deferredRisksSchema,
+  newestBackupSchema,
+  serviceSchema,
+  skippedSchema,
+} from "./run-record";
 
 const partSchema = z.object({
   name: z.string(),
@@ -45,6 +52,11 @@ export const runResultSchema = z.object({
       "0: success, 1: error, 2: findings, 3: refused, 4: unreachable, 5: timed out or not observed, 7: unexpected changes.",
     ),
   seconds: z.number().describe("How long the command took."),
+  service: serviceSchema
+    .optional()
+    .describe(
+      "Whether the cluster serves, at the last observation. Absent unless one Kubernetes control plane was observed.",
+    ),
   nodes: z
     .array(partSchema)
     .readonly()

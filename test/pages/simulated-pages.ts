@@ -146,7 +146,7 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
     { types: "cd foundation" },
     { types: "quorate stack init cf" },
     // The zone's VMs are still down.
-    { types: "quorate doctor -s cf", exitCode: 2, shows: /singletons: zone az1/ },
+    { types: "quorate doctor -s cf", exitCode: 2, shows: /zone az2: .*\(zone-down\)/ },
     { types: "quorate doctor --deployment", exitCode: 2, shows: /external-load-balancer: no external/ },
     { types: "quorate config set -s cf quorate:massRecovery" },
     { types: "quorate preview -s cf" },

@@ -20,7 +20,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import { hasHandWrittenProgram } from "../../project/hand-written";
 import { oldestBackup } from "../../reports/run-record";
 import type { RunResult } from "../../reports/run-result";
-import { renderNextStep, renderResultBody, renderVerdict } from "../../reports/text/result-text";
+import { renderAnswer } from "../../reports/text/result-text";
 import { examineClusters } from "../../runs/doctor/clusters";
 import type { NamedDeployment } from "../../runs/doctor/deployment";
 import type { RestoreOffer } from "../../runs/doctor/restore-offers";
@@ -38,6 +38,7 @@ import {
 } from "../context";
 import { markProjectless } from "../error-hint";
 import { checkWritable } from "../file-errors";
+import { withDetailsOption } from "../options/details";
 import { refuseFoundationOptions, withFoundationOptions } from "../options/foundation";
 import { withNodes } from "../options/nodes";
 import { type ProbeTimeoutOptions, probeTimeoutOption } from "../options/probe-timeout";
@@ -56,7 +57,7 @@ interface DoctorOptions extends DoctorNodeOptions, ProbeTimeoutOptions {
 /** Adds `doctor` to the program. */
 export function register(program: Command, context: CommandContext): void {
   const command = program.command("doctor").description("find causes and safe next steps; read-only, needs no project");
-  withFoundationOptions(withLocation(withNodes(command)))
+  withDetailsOption(withFoundationOptions(withLocation(withNodes(command))), context)
     .option(
       "--kubeconfig <file>",
       "get the control-plane nodes from the cluster; requires kubectl and a working API server",
@@ -111,17 +112,21 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     context.stdout.write(renderResult({ ...result, findings, ...details }));
     return result.exitCode;
   }
-  const screen = screenOf(context);
-  const lines = [
-    ...renderResultBody(result, screen),
+  const addition = [
     ...(result.details?.recoverability === "recoverable"
       ? [`No obstacle to a repair${observations.length > 0 ? " or a restore of etcd" : ""} was found.\n`]
       : []),
-    ...howToRestore(offers, program, nodes).map(printable),
     ...(offers.length > 0 ? [] : howToDeclare(declarable, audience.isHandWritten === true)),
+  ];
+  const lines = [
+    ...renderAnswer(
+      result,
+      { ...screenOf(context), ...(options.preflight && { isBrief: false }) },
+      { addition, hasNextStep: restoreNote === "" },
+    ),
+    ...howToRestore(offers, program, nodes).map(printable),
     // The note overrides the advice above, so it comes last.
-    ...(restoreNote === "" ? renderNextStep(result, screen) : [restoreNote]),
-    ...renderVerdict(result, screen),
+    ...(restoreNote === "" ? [] : [restoreNote.trimEnd()]),
   ];
   writeControls(context.stdout, `${lines.join("\n")}\n`);
   return result.exitCode;
@@ -181,7 +186,7 @@ export async function diagnose(
     findings: allWorded(summary.findings, audience).map(withoutSnippet),
     ...(next && { next: withoutSnippet(worded(next, audience)) }),
     seconds,
-    ...knownFields({ backup: oldestBackup(stored) }),
+    ...knownFields({ backup: oldestBackup(stored), service: clusters.length === 1 ? clusters[0]?.service : undefined }),
     ...(Object.keys(details).length > 0 && { details }),
   };
   const offers = ofNodes.flatMap((cluster) => cluster.offers ?? []);
@@ -239,10 +244,10 @@ function restoreCommandOf({ action, accept = [] }: RestoreOffer, program: string
 function howToRestore(offers: readonly RestoreOffer[], program: string, nodes: string): readonly string[] {
   if (offers.length === 0) return [];
   return [
+    "",
     "To restore etcd without a project, run the first command that applies. It shows its plan and asks before it changes anything.",
     ...offers.flatMap((offer) => [`  ${offer.title}:`, `    ${restoreCommandOf(offer, program, nodes)}`]),
     ...offers.flatMap(({ caution }) => (caution === undefined ? [] : `  Afterwards, ${caution}.`)),
-    "",
   ];
 }
 

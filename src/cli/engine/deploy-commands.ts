@@ -23,6 +23,7 @@ import {
 } from "../context";
 import { acceptOption } from "../options/accept";
 import { parseCount } from "../options/count";
+import { withDetailsOption } from "../options/details";
 import { probeTimeoutOption } from "../options/probe-timeout";
 import { asksForRisks } from "../risk-prompt";
 import { writeData } from "../screen";
@@ -52,7 +53,7 @@ const examples: Readonly<Record<DeploymentKind, string>> = {
 };
 
 function addDeployCommand(program: Command, context: CommandContext, action: DeploymentKind): void {
-  const command = withLocation(program.command(action).description(descriptions[action]))
+  const command = withDetailsOption(withLocation(program.command(action).description(descriptions[action])), context)
     .option("-j, --json", "print the result as JSON, without progress output")
     .option("--diff", "also show a property-level diff of each resource")
     .option("-p, --parallel <count>", "number of resource operations to run in parallel", parseCount, defaultParallel)
@@ -132,7 +133,8 @@ async function deploy(given: CommandContext, action: DeploymentKind, options: De
       // Without changes there is nothing to confirm.
       if (options.yes !== true && (!before.deployment.hasChanges || isOnlyRefused(before.result)))
         return conclude(context, options, before);
-      if (options.yes !== true && !(await confirm(context, questions[kind]))) {
+      const needsConfirmation = options.yes !== true && (kind !== "up" || !onlyRecords(before.result));
+      if (needsConfirmation && !(await confirm(context, questions[kind]))) {
         context.stderr.write(`${action} was not performed\n`);
         return exitCodes.error;
       }
@@ -152,11 +154,16 @@ async function deploy(given: CommandContext, action: DeploymentKind, options: De
   return deploy(context, action, { ...options, skipPreview: false });
 }
 
-/** Checks whether a preview was refused and leaves nothing to do: no step, no accepted risk and no change to another resource. */
-function isOnlyRefused({ exitCode, plan, accepted, resources }: RunResult): boolean {
-  const changesOthers = resources.some(({ isTold, operation }) => !isTold && isChange(operation));
-  const isRefused = exitCode === exitCodes.blocked || exitCode === exitCodes.unreachable;
-  return isRefused && plan.length === 0 && accepted === undefined && !changesOthers;
+/** Checks whether an update would only write the state: it has no step, no accepted risk and no change to another resource. */
+function onlyRecords({ plan, accepted, resources }: RunResult): boolean {
+  const changesOthers = resources.some(
+    ({ isTold, operation }) => isChange(operation) && (!isTold || operation === "delete"),
+  );
+  return plan.length === 0 && accepted === undefined && !changesOthers;
+}
+
+function isOnlyRefused(result: RunResult): boolean {
+  return (result.exitCode === exitCodes.blocked || result.exitCode === exitCodes.unreachable) && onlyRecords(result);
 }
 
 /** Checks whether the update stopped at a risk that its preview did not show. */

@@ -10,7 +10,7 @@ import type { DeploymentKind } from "../../engine/events";
 import { findStack } from "../../engine/stack";
 import type { RunResult } from "../../reports/run-result";
 import { resultOfRun } from "../../reports/text/result-of-run";
-import { renderNextStep, renderResultBody, renderVerdict } from "../../reports/text/result-text";
+import { renderAnswer } from "../../reports/text/result-text";
 import type { UpRun } from "../../reports/up-run";
 import type { RunRequest } from "../../runs/record/recorder";
 import { pendingRestoreNote } from "../../stack/pending-restore";
@@ -21,7 +21,7 @@ import type { AcceptOptions } from "../options/accept";
 import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 import { planWithConsent } from "../risk-prompt";
 import { writeControls } from "../screen";
-import { withoutPreviewed } from "./display/after-preview";
+import { repeatsNextStep, withoutPreviewed } from "./display/after-preview";
 import { Details } from "./display/details";
 import { Progress } from "./display/progress";
 import { PulumiFields } from "./pulumi-fields";
@@ -118,9 +118,9 @@ async function runAndPrint(
   const { hasChanges } = deployment;
   const expectsNoChanges = options.expectNoChanges === true;
   const forgets = run.kind === "destroy" || run.previewOf === "destroy";
-  // A preview that an update follows has no next step of its own.
-  const isLastOutput =
-    run.keepsPlugin !== true && (run.previewOf ?? run.kind) === "up" && options.restore === undefined;
+  // A preview that an update follows has a next step only if it has no plan.
+  const isOfUp = (run.previewOf ?? run.kind) === "up" && options.restore === undefined;
+  const isLastOutput = isOfUp && run.keepsPlugin !== true;
   const usual = resultOfRun({
     command: run.kind,
     run: log.read(deployment),
@@ -133,16 +133,18 @@ async function runAndPrint(
   const result = isPreview ? (options.adjustPreview?.(usual) ?? usual) : usual;
   rejectUnknownNodes(options.node ?? [], result);
   if (isText) {
-    const screen = screenOf(context);
-    const diff = details === undefined ? [] : details.render(deployment, run.kind).map(printable);
-    const lines = [
-      "",
-      ...renderResultBody(isPreview ? result : withoutPreviewed(result, before), screen),
-      ...diff,
-      ...(isLastOutput ? renderNextStep(result, screen) : []),
-      ...renderVerdict(result, screen),
-    ];
-    writeControls(context.stdout, `${lines.join("\n")}\n`);
+    const lines = renderAnswer(
+      result,
+      { ...screenOf(context), ...(details && { isBrief: false }) },
+      {
+        body: isPreview ? result : withoutPreviewed(result, before),
+        addition: details?.render(deployment, run.kind).map(printable),
+        hasNextStep: isPreview
+          ? isLastOutput || (isOfUp && result.plan.length === 0)
+          : isLastOutput && !repeatsNextStep(result, before),
+      },
+    );
+    writeControls(context.stdout, `\n${lines.join("\n")}\n`);
   }
   return {
     accept: options.accept,

@@ -8,6 +8,7 @@ import { withSite } from "../backup/site";
 import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, locate, runCommand } from "../context";
 import { acceptOption } from "../options/accept";
+import { withDetailsOption } from "../options/details";
 import { hasNodeOptions, withNodes } from "../options/nodes";
 import { probeTimeoutOption } from "../options/probe-timeout";
 import type { ProjectlessOptions, RestoreOptions } from "./options";
@@ -30,7 +31,7 @@ export function register(parent: Command, context: CommandContext): void {
     .command("restore")
     .argument("[backup]", 'an ID from `quorate backup list`, "latest", or the directory of a backup')
     .description("rebuild etcd from a backup, a time, a survivor or a snapshot");
-  withNodes(withSourceOptions(withSite(command)))
+  withDetailsOption(withNodes(withSourceOptions(withSite(command))), context)
     .option("--local", "restore this machine, which must be the only control-plane node")
     .option("--keep-project <dir>", "with node options: save the derived declaration as a project")
     .option("--at <time>", 'restore the state at this time, such as 14:02, "10m ago" or an ISO 8601 time')

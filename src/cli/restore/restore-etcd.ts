@@ -157,8 +157,9 @@ function withoutLostFileErrors(result: RunResult): RunResult {
 function asRestorePreview({ options, etcd }: CommandSession, result: RunResult): RunResult {
   // The planner counts the members that a rollback replaces as down, although they may be healthy.
   const findings = result.findings.filter(({ kind }) => kind !== "etcd-member");
+  const { service: _service, ...rest } = result;
   const shown =
-    options.rollBack === true || isRollBackById(result) ? { ...result, nodes: [], clusters: [], findings } : result;
+    options.rollBack === true || isRollBackById(result) ? { ...rest, nodes: [], clusters: [], findings } : result;
   if (result.exitCode !== exitCodes.asWanted || options.filesOnly === true) return shown;
   const joins = Object.keys(etcd.members).length > 1 ? "; any missing member then joins, one at a time" : "";
   const endsWithRestarts = result.plan.at(-1)?.kind.startsWith("restart") === true;

@@ -111,6 +111,7 @@ export function resultOfRun({
     clusters: outcome.clusters.map(({ name, now }) => ({ name, ...now })),
     ...knownFields({
       backup: oldestBackup(runs.flatMap((resourceRun) => recordedObservations(resourceRun).at(-1) ?? [])),
+      service: serviceIn(runs),
     }),
     findings: [...findings, ...(isPlanned ? unusedInRun(run) : [])],
     blockers,
@@ -122,6 +123,12 @@ export function resultOfRun({
     resources,
     messages,
   });
+}
+
+/** A StaticPod or NodeService sees too little to judge a cluster, and several control planes have no common answer. */
+function serviceIn(runs: readonly ResourceRun[]): RunResult["service"] {
+  const [only, ...others] = runs.filter(({ type }) => type.endsWith("ControlPlane"));
+  return only === undefined || others.length > 0 ? undefined : recordedObservations(only).at(-1)?.service;
 }
 
 /** A resource that the program no longer declares is still refreshed first. Its faults and its plan are not part of the result. */

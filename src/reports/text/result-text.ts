@@ -1,53 +1,79 @@
-// Renders a result for the terminal: one row per node, then the findings, the blockers, the plan and the verdict (a one-sentence summary).
+// Renders a result for the terminal, in this order: whether the cluster serves, the causes, the steps, the verdict and the next step.
 
 import { adviceText } from "../../core/advice";
 import { acceptedText } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import type { StoredFinding } from "../../core/finding";
-import { blockerParts, findingParts } from "../../core/finding-text";
+import { blockerParts, findingParts, nextStepLine, type TextParts } from "../../core/finding-text";
 import { type PlannedStep, stepText } from "../../core/planned-step";
-import type { ReportHealth } from "../report";
+import { wrappedLines } from "../../core/wrapped-text";
 import { wholeDirector } from "../run-record";
-import { isShellDeniedBlocker, isUnreachableBlocker, type ResultPart, type RunResult } from "../run-result";
-import { clusterDetail } from "./cluster-detail";
+import { isShellDeniedBlocker, isUnreachableBlocker, type RunResult } from "../run-result";
+import { briefFindings, briefMessages, briefNames, foldAlike, isAdviceDeferred, isExplained, isOutage } from "./brief";
 import { type Colour, layOut, type Screen, sections, shortened, titled, wrapped } from "./layout";
+import { ageText, renderStatus } from "./status-text";
 import { exitCodes } from "./verdict";
 
-const colours: Readonly<Record<ReportHealth, Colour>> = {
-  up: "green",
-  partial: "yellow",
-  down: "red",
-  unknown: "magenta",
-};
-const marks: Readonly<Record<ReportHealth, string>> = { up: "ok", partial: "!", down: "!!", unknown: "?" };
+interface View extends Screen {
+  /** The step that ends the output. */
+  readonly next?: RunResult["next"];
+}
 
-const unconfirmed = "no fault found, but the run failed";
+interface AnswerOptions {
+  /** The part of the result that has not been printed yet. Default: all. */
+  readonly body?: RunResult;
+  /** Lines to print above the verdict. */
+  readonly addition?: readonly string[] | undefined;
+  /** Default: true. */
+  readonly hasNextStep?: boolean;
+}
 
-/** With up to this many nodes, every node gets a row. With more nodes, only the unhealthy nodes get a row. */
-const rowsShown = 12;
+/** Fewer hidden lines are not worth a line of their own. */
+const hiddenLinesMin = 3;
 
-/** Renders everything except the verdict, in the order that an on-call engineer needs it. */
-export function renderResultBody(result: RunResult, screen: Screen = {}): readonly string[] {
-  const { clusters, nodes, findings, blockers, plan } = result;
-  const hasFailed = isUnexplainedFailure(result);
-  // A failed `up` ends with its causes.
-  const causes = findings.filter(
-    ({ severity, code }) => result.command === "up" && severity === "fault" && code !== undefined,
-  );
+/** A small terminal, less the heading. An outage that does not fit gets no blank lines. */
+const [screenWidth, screenHeight] = [120, 22];
+
+/** A longer plan is folded. */
+const briefStepsMax = 8;
+
+/** Renders a whole result. */
+export function renderAnswer(
+  result: RunResult,
+  screen: Screen = {},
+  { body = result, addition = [], hasNextStep = true }: AnswerOptions = {},
+): readonly string[] {
+  const next = hasNextStep ? result.next : undefined;
+  const linesOn = (view: Screen) => renderResultBody(body, { ...view, next });
+  const lines = linesOn(screen);
+  const hidden = screen.isBrief === true ? linesOn({ ...screen, isBrief: false }).length - lines.length : 0;
+  const answer = [
+    ...lines,
+    ...addition,
+    ...(hidden < hiddenLinesMin ? [] : wrapped("", `(--details shows ${hidden} more lines)`, screen, "dim")),
+    ...renderVerdict(result, screen),
+    ...(next === undefined ? [] : renderNextStep(next, result, screen)),
+  ];
+  const height = answer.flatMap((line) => wrappedLines(line, screen.width ?? screenWidth, 6)).length;
+  return screen.isBrief === true && isOutage(body) && height > screenHeight
+    ? answer.filter((line) => line !== "")
+    : answer;
+}
+
+/** Renders everything above the verdict. */
+export function renderResultBody(result: RunResult, view: View = {}): readonly string[] {
+  const { findings, blockers, plan } = result;
+  const isBrief = view.isBrief === true && isOutage(result);
+  const screen = { ...view, isBrief };
   // A refusal should not be lost among symptoms that their cause already lists.
-  const isListed = ({ where, cause }: StoredFinding): boolean =>
-    blockers.length > 0 && findings.some((root) => root.where === where && root.explains?.includes(cause) === true);
-  const others = findings.filter((finding) => !causes.includes(finding) && !isListed(finding));
-  const states = clusters.map((cluster) => ({ ...cluster, detail: clusterDetail(cluster, blockers) }));
+  const listed = findings.filter((finding) => blockers.length === 0 || !isExplained(finding, findings));
   return sections(
-    [
-      ...renderParts(nodes, hasFailed, screen),
-      ...renderSkipped(result, screen),
-      ...renderParts(states, hasFailed, screen),
-      ...renderCertificates(nodes, screen),
-      ...renderBackup(result, screen),
-    ],
-    renderFindings(others, screen, result.command === "doctor" ? "problem" : "difference"),
+    renderStatus(result, screen),
+    renderFindings(
+      isBrief ? briefFindings(findings) : listed,
+      screen,
+      result.command === "doctor" ? "problem" : "difference",
+    ),
     renderBlockers("Unreachable", blockers.filter(isUnreachableBlocker), screen),
     renderBlockers("Not observed", blockers.filter(isShellDeniedBlocker), screen),
     renderBlockers(
@@ -58,36 +84,34 @@ export function renderResultBody(result: RunResult, screen: Screen = {}): readon
     renderFailures(result.steps, screen),
     renderDirectorChanges(result.steps, screen),
     renderResources(result, screen),
-    renderMessages(result, screen),
+    renderMessages(isBrief ? briefMessages(result) : result.messages, screen),
     renderAccepted(result.accepted, screen),
     renderPlanned(plan, screen),
-    renderFindings(causes, screen, "cause"),
   );
 }
 
-/** Checks whether a run failed for a reason that the node rows do not show: there is an error message, or every node is healthy. */
-function isUnexplainedFailure({ exitCode, messages, nodes }: RunResult): boolean {
-  if (exitCode !== exitCodes.error) return false;
-  return messages.some(({ severity }) => severity === "error") || nodes.every(({ health }) => health === "up");
+/** Renders the step to take first, unless it is the only advice in the body. */
+function renderNextStep(next: NonNullable<RunResult["next"]>, result: RunResult, screen: Screen): readonly string[] {
+  const { nextStep, where, code, nextActions = [] } = next;
+  const view = { next, isBrief: screen.isBrief === true && isOutage(result) };
+  const shown = [...result.findings.filter(({ severity }) => severity === "fault"), ...result.blockers]
+    .filter((item) => showsAdvice(item, view))
+    .map((item) => adviceText(item.nextStep ?? ""));
+  const whole = adviceText(nextStep);
+  if (shown.length > 0 && shown.every((other) => other === whole)) return [];
+  const [instruction = "", ...snippet] = whole.split("\n");
+  const isOptional = view.isBrief && nextActions.some(({ kind }) => kind === "restore");
+  const isCut = snippet.length > 0 && (isOptional || shown.includes(whole));
+  const text = isCut ? `${instruction} (see ${isOptional ? "--details" : "above"})` : whole;
+  if (shown.length === 0) return wrapped(nextStepLine(""), text, screen);
+  const subject = [where, code].filter(Boolean).join(", ");
+  return [`Do this first${subject && ` (${subject})`}:`, ...wrapped("  ", text, screen)];
 }
 
-/** Renders the step to take first, unless the body leaves no doubt: it has only this step, or only a plan. */
-export function renderNextStep(
-  { command, next, findings, blockers }: RunResult,
-  screen: Screen = {},
-): readonly string[] {
-  if (next === undefined) return [];
-  const isPlan = command !== "doctor" && next.where === undefined && next.nextActions?.[0]?.kind === "up";
-  if (isPlan && blockers.length === 0) return [];
-  const text = adviceText(next.nextStep);
-  const advised = [...findings.filter(({ severity }) => severity === "fault"), ...blockers];
-  const shown = advised.flatMap(({ nextStep }) => (nextStep === undefined ? [] : adviceText(nextStep)));
-  const isMissing = command === "doctor" && advised.length > 0 && shown.length === 0;
-  if (!isMissing && shown.every((other) => other === text)) return [];
-  const [instruction = "", ...lines] = text.split("\n");
-  const brief = lines.length > 0 && shown.includes(text) ? `${instruction} (see above)` : text;
-  const subject = [next.where, next.code].filter(Boolean).join(", ");
-  return [`Do this first${subject && ` (${subject})`}:`, ...wrapped("  ", brief, screen), ""];
+function showsAdvice(item: StoredFinding | RunResult["blockers"][number], { next, isBrief }: View): boolean {
+  if (item.nextStep === undefined) return false;
+  if (next === undefined || isBrief !== true) return true;
+  return adviceText(item.nextStep) !== adviceText(next.nextStep) && !isAdviceDeferred(item, next);
 }
 
 export function renderVerdict({ verdict, exitCode, findings }: RunResult, screen: Screen = {}): readonly string[] {
@@ -100,40 +124,51 @@ export function renderVerdict({ verdict, exitCode, findings }: RunResult, screen
 /** Renders each finding once, with all the nodes that have it. `noun` is the word used in the heading, as in "3 differences found". */
 export function renderFindings(
   findings: readonly StoredFinding[],
-  screen: Screen = {},
-  noun: "difference" | "problem" | "cause" = "difference",
+  screen: View = {},
+  noun: "difference" | "problem" = "difference",
 ): readonly string[] {
+  const isBrief = screen.isBrief === true;
   const merged = new Map<string, StoredFinding & { readonly places: readonly string[] }>();
   for (const finding of findings) {
-    const key = JSON.stringify([
-      finding.severity,
-      finding.cause,
-      finding.evidence,
-      finding.nextStep,
-      finding.difference,
-    ]);
-    const { places = [], explains = [] } = merged.get(key) ?? {};
-    const effects = [...new Set([...explains, ...(finding.explains ?? [])])];
-    merged.set(key, { ...finding, explains: effects, places: [...places, finding.where] });
+    const { severity, cause, evidence, nextStep, difference } = finding;
+    // One node's log line is enough evidence for all.
+    const key = JSON.stringify([severity, cause, isBrief ? "" : evidence, nextStep, difference]);
+    const earlier = merged.get(key);
+    const effects = [...new Set([...(earlier?.explains ?? []), ...(finding.explains ?? [])])];
+    merged.set(key, { ...finding, ...earlier, explains: effects, places: [...(earlier?.places ?? []), finding.where] });
   }
   const all = [...merged.values()];
   const faults = all.filter(({ severity }) => severity === "fault");
   const notes = all.filter(({ severity }) => severity === "note");
-  const lines = ({ places, ageSeconds, ...finding }: (typeof all)[number]) => {
+  const partsOf = ({ places, ageSeconds, ...finding }: (typeof all)[number]) => {
     const age =
       ageSeconds === undefined
         ? ""
         : ` (${ageSeconds < 3600 ? countText(Math.ceil(ageSeconds / 60), "minute") : ageText(ageSeconds)} old)`;
-    return layOut(findingParts({ ...finding, where: `${[...new Set(places)].join(", ")}${age}` }), screen);
+    return findingParts({
+      ...finding,
+      where: `${isBrief ? briefNames(places) : [...new Set(places)].join(", ")}${age}`,
+    });
   };
   const edits = faults.filter(({ difference }) => difference === "edit");
   const working = faults.filter(({ difference }) => difference === "working-change");
   const rest = faults.filter((finding) => !edits.includes(finding) && !working.includes(finding));
   // The rows and the verdict of `doctor` count a problem once for each node.
   const count = noun === "problem" ? rest.flatMap(({ places }) => places).length : rest.length;
+  // Each difference is a write that the operator confirms, so none is folded.
+  const keyOf = ({ kind, code = kind, difference }: StoredFinding) =>
+    isBrief && difference === undefined ? code : undefined;
   const group = (title: string, some: typeof all) => {
     const hasSides = some.some(({ difference, cause }) => difference !== undefined && cause.includes(" => "));
-    return titled(hasSides ? `${title} (live => declared)` : title, some.flatMap(lines));
+    const lines = foldAlike(some, keyOf).flatMap(({ first, others }) => [
+      ...layOutItem(partsOf(first), showsAdvice(first, screen), screen),
+      ...renderOthers(
+        others.length,
+        others.flatMap(({ places }) => places),
+        screen,
+      ),
+    ]);
+    return titled(hasSides ? `${title} (live => declared)` : title, lines);
   };
   return [
     group(`${countText(count, rest.length < faults.length ? "fault" : noun)} found`, rest),
@@ -145,17 +180,47 @@ export function renderFindings(
     .flatMap((part, index) => (index === 0 ? part : ["", ...part]));
 }
 
+function layOutItem(parts: TextParts, hasAdvice: boolean, screen: Screen, colour?: Colour): readonly string[] {
+  return layOut(
+    { ...parts, details: parts.details.filter(({ role }) => hasAdvice || role !== "next") },
+    screen,
+    colour,
+  );
+}
+
+/** Renders the line that stands for folded items. */
+function renderOthers(count: number, places: readonly string[], screen: Screen): readonly string[] {
+  return count === 0 ? [] : wrapped("      ", `and ${count} more of this kind, on ${briefNames(places)}`, screen);
+}
+
 /** Renders the planned steps in order. Reasons are omitted: the findings and the runbook give them. */
 export function renderPlanned(plan: readonly PlannedStep[], screen: Screen = {}): readonly string[] {
   const width = String(plan.length).length;
-  const lines = plan.flatMap((step, index) => [
-    ...wrapped(`  ${String(index + 1).padStart(width)}. `, stepText(step), screen),
+  const isFolded = screen.isBrief === true && plan.length > briefStepsMax;
+  const shown = isFolded ? plan.filter(({ kind }) => !/^(etcdW|w)ait/.test(kind)) : plan;
+  const lines = foldAlike(shown, ({ kind }) => (isFolded ? kind : undefined)).flatMap(({ first, others }) => [
+    ...wrapped(
+      `  ${String(plan.indexOf(first) + 1).padStart(width)}. `,
+      stepText(screen.isBrief === true ? withoutReason(first) : first),
+      screen,
+    ),
+    ...renderOthers(
+      others.length,
+      others.map(({ where }) => where),
+      screen,
+    ),
     // Commands are not wrapped, so that they can be copied and run.
-    ...(step.command === undefined
+    ...(first.command === undefined || screen.isBrief === true
       ? []
-      : wrapped(" ".repeat(width + 6), step.command, { ...screen, width: undefined }, "dim")),
+      : wrapped(" ".repeat(width + 6), first.command, { ...screen, width: undefined }, "dim")),
   ]);
-  return titled(`Plan, ${countText(plan.length, "step")}`, lines);
+  const waits = shown.length < plan.length ? ` (${countText(plan.length - shown.length, "wait")} not shown)` : "";
+  return titled(`Plan, ${countText(plan.length, "step")}${waits}`, lines);
+}
+
+/** The title of a BOSH step ends with its reason. */
+function withoutReason(step: PlannedStep): PlannedStep {
+  return { ...step, title: step.title.replace(` (${step.reason})`, "") };
 }
 
 export function renderAccepted(accepted: RunResult["accepted"] = [], screen: Screen = {}): readonly string[] {
@@ -165,12 +230,21 @@ export function renderAccepted(accepted: RunResult["accepted"] = [], screen: Scr
   );
 }
 
-function renderBlockers(title: string, blockers: RunResult["blockers"], screen: Screen): readonly string[] {
-  const lines = blockers.flatMap((blocker) => layOut(blockerParts(blocker), screen, "red"));
+function renderBlockers(title: string, blockers: RunResult["blockers"], screen: View): readonly string[] {
+  // Each risk has its own ID.
+  const keyOf = ({ reason, risks }: RunResult["blockers"][number]) =>
+    screen.isBrief === true && risks === undefined ? reason : undefined;
+  const lines = foldAlike(blockers, keyOf).flatMap(({ first, others }) => [
+    ...layOutItem(blockerParts(first), showsAdvice(first, screen), screen, "red"),
+    ...renderOthers(
+      others.length,
+      others.map(({ where }) => where),
+      screen,
+    ),
+  ]);
   return titled(title, lines);
 }
 
-/** Lays out a finding or blocker: the headline in `colour`, then one indented paragraph for each detail. */
 function renderFailures(steps: RunResult["steps"], screen: Screen): readonly string[] {
   const lines = steps
     .filter(({ outcome }) => outcome !== "done")
@@ -191,55 +265,6 @@ function renderDirectorChanges(steps: RunResult["steps"], screen: Screen): reado
   return titled("Director-wide changes", lines);
 }
 
-/** Renders the status rows. After an error, no row says "ok" or "in sync", because the declaration may be only partly read or applied. */
-function renderParts(parts: readonly ResultPart[], hasFailed: boolean, screen: Screen): readonly string[] {
-  const unobserved = parts.filter(({ isUnobserved }) => isUnobserved === true);
-  const listed = unobserved.length > rowsShown ? parts.filter(({ isUnobserved }) => isUnobserved !== true) : parts;
-  const shown = listed.filter(({ health }) => parts.length <= rowsShown || health !== "up");
-  const width = Math.max(0, ...shown.map(({ name }) => name.length));
-  const rest = listed.length - shown.length;
-  const others = countText(rest, "other");
-  return [
-    ...shown.flatMap(({ name, health, detail }) => {
-      if (hasFailed && health === "up")
-        return wrapped(`   -  ${name.padEnd(width)}  `, detail === "" ? unconfirmed : detail, screen, "dim");
-      const head = `${marks[health].padStart(4)}  ${name.padEnd(width)}  `;
-      return wrapped(head, detail === "" ? "in sync" : detail, screen, colours[health]);
-    }),
-    ...(rest === 0 ? [] : [hasFailed ? `   -  ${others}: ${unconfirmed}` : `  ok  ${others}`]),
-    ...(listed === parts ? [] : wrapped("   ?  ", `${unobserved.length} not observed`, screen, colours.unknown)),
-  ];
-}
-
-function renderSkipped({ skipped = [] }: RunResult, screen: Screen): readonly string[] {
-  const width = Math.max(0, ...skipped.map(({ name }) => name.length));
-  return skipped.flatMap(({ name, detail }) => wrapped(`   -  ${name.padEnd(width)}  `, detail, screen, "dim"));
-}
-
-/** Renders the next certificate expiry. Expired certificates are reported as findings instead. */
-function renderCertificates(nodes: readonly ResultPart[], screen: Screen): readonly string[] {
-  const ends = nodes.flatMap(({ name, certificatesDaysLeft: days }) => (days === undefined ? [] : [{ name, days }]));
-  const [first] = ends.sort((a, b) => a.days - b.days);
-  if (first === undefined || first.days < 1) return [];
-  return wrapped(
-    "      ",
-    `the next certificate expires in ${countText(first.days, "day")}, on ${first.name}`,
-    screen,
-    "dim",
-  );
-}
-
-function renderBackup({ backup }: RunResult, screen: Screen): readonly string[] {
-  if (backup === undefined) return [];
-  return wrapped("      ", `the newest backup is ${ageText(backup.ageSeconds)} old`, screen, "dim");
-}
-
-function ageText(seconds: number): string {
-  const hours = Math.floor(seconds / 3600);
-  if (hours < 1) return "less than an hour";
-  return hours < 48 ? countText(hours, "hour") : `${Math.floor(hours / 24)} days`;
-}
-
 const signs: Readonly<Record<string, string>> = { create: "+", update: "~", replace: "+-", delete: "-" };
 
 /** Renders the changed resources that no other section covers. */
@@ -255,7 +280,7 @@ function renderResources({ resources }: RunResult, screen: Screen): readonly str
 
 const severityColours: Readonly<Record<string, Colour>> = { error: "red", warning: "yellow" };
 
-function renderMessages({ messages }: RunResult, screen: Screen): readonly string[] {
+function renderMessages(messages: RunResult["messages"], screen: Screen): readonly string[] {
   const lines = messages.flatMap(({ severity, resource, text }) => {
     const head = `${resource === "" ? "" : `${resource}: `}${severity === "info" ? "" : `${severity}: `}`;
     return wrapped("  ", `${head}${text}`, screen, severityColours[severity]);

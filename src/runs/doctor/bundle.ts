@@ -12,7 +12,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import type { RunResult } from "../../reports/run-result";
 import { reportOfDoctor } from "../../reports/text/doctor-report";
 import { renderReport } from "../../reports/text/html";
-import { renderNextStep, renderResultBody, renderVerdict } from "../../reports/text/result-text";
+import { renderAnswer } from "../../reports/text/result-text";
 import { currentRunAuthor } from "../../stack/run-history";
 import { createAnonymizer } from "./anonymizer";
 
@@ -39,9 +39,7 @@ export function bundleFiles(
   const author = { ...currentRunAuthor(), atMs: Date.now() };
   const { user, host, ...rest } = author;
   const files = {
-    "findings.txt": stripVTControlCharacters(
-      [...renderResultBody(report), ...renderNextStep(report), ...renderVerdict(report)].join("\n"),
-    ),
+    "findings.txt": stripVTControlCharacters(renderAnswer(report).join("\n")),
     "findings.json": `${JSON.stringify(report, undefined, 2)}\n`,
     "findings.html": renderReport([reportOfDoctor(report)], {
       ...rest,

@@ -18,6 +18,7 @@ import { type RecoveryCheck, recoveryNotChecked } from "../../control-plane/plan
 import { withoutSymptomRemedies } from "../../control-plane/plan/report/remedies";
 import { damagedRecordKind, isWhole, restoreFindings } from "../../control-plane/plan/restore/unfinished";
 import { isWait } from "../../control-plane/step";
+import { serviceOf } from "../../control-plane/text/service";
 import { type Advice, advice, maskAdvice, quorate } from "../../core/advice";
 import { type Finding, fault, hasFault, note, shellDeniedCode } from "../../core/finding";
 import { pendingCode } from "../../core/inconclusive-codes";
@@ -30,6 +31,7 @@ import { answered } from "../../etcd/observation";
 import { resolveMembers } from "../../etcd/settings";
 import { isKubelet } from "../../nodes/declaration";
 import { type NodeObservation, observedNode, seen, valueIn } from "../../nodes/observation";
+import type { Service } from "../../reports/run-record";
 import type { RecordedControlPlane } from "../../stack/recorded-control-plane";
 import { checkDiscoveredRecovery } from "../discovered-recovery";
 import { BackupKeySearch } from "../open/backup-keys";
@@ -51,6 +53,7 @@ export interface ExaminedCluster {
   readonly observations: readonly NodeObservation[];
   readonly manifestDirectory: string;
   readonly hasEtcd: boolean;
+  readonly service: Service | undefined;
   readonly causes: readonly Finding[];
   /** The findings that are neither causes nor symptoms. */
   readonly remarks: readonly Finding[];
@@ -113,6 +116,7 @@ async function examineDeclared(
     observations,
     manifestDirectory: declared.manifestDirectory,
     hasEtcd: true,
+    service: serviceOf(live, observations, livePlan),
     causes: [
       ...withPlanAdvice(causes, observed, livePlan, plan)
         .filter((finding) => !isRetired(finding))
@@ -198,6 +202,7 @@ async function examineUndeclared(
     observations,
     manifestDirectory: controlPlane.manifestDirectory,
     hasEtcd: etcd.kind !== "none",
+    service: serviceOf(controlPlane, observations, livePlan),
     causes: withPlanAdvice(found, observations, livePlan),
     planned: { blockers, repair: isOfStack && found.some(isFault) ? seeRepairs : undefined },
     remarks: [...events, ...(areAllBare(observations) || isUnfinished ? [] : etcdNotAssessed(etcd, observations))],

@@ -11,6 +11,7 @@ import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
 import { guideStep, type Step, subjectOf, writtenFile } from "../../control-plane/step";
 import { findingsOf } from "../../control-plane/text/findings";
 import { hiddenCommands, renderRunbook } from "../../control-plane/text/runbook";
+import { serviceOf } from "../../control-plane/text/service";
 import { renderStep } from "../../control-plane/text/step-command";
 import { acceptedField } from "../../core/consent/ids";
 import { unreachable } from "../../core/errors";
@@ -63,6 +64,7 @@ export function seenEntry(
   const whole = knownFields({
     whole: etcdHealth(plan, unobserved.length === observations.length),
     hashes: hashState(plan, observations),
+    service: serviceOf(controlPlane, observations, plan),
   });
   const instances = Object.entries(controlPlane.nodes).flatMap(([name, { access }]) =>
     access.kind === "bosh" ? [[name, access.instance]] : [],

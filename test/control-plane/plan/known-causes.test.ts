@@ -11,7 +11,7 @@ import { planControlPlane } from "../../../src/control-plane/plan/propose/contro
 import { renderStep } from "../../../src/control-plane/text/step-command";
 import { parseUnit } from "../../../src/nodes/managers/systemd";
 import { runResult } from "../../../src/reports/run-result";
-import { renderResultBody } from "../../../src/reports/text/result-text";
+import { renderAnswer } from "../../../src/reports/text/result-text";
 import { loadBalancersOf } from "../../../stacks/files";
 import { controlPlane, file, nowSeconds, observed, pod, seen, service } from "../../builders";
 import { exitedContainer, servers, withContainers, withDiagnostics } from "../../causes/builders";
@@ -217,10 +217,11 @@ describe("the advice for a cause", () => {
       expect(advice("kubelet-configuration-broken", more)).to.equal("by hand");
   });
 
-  it("comes last in the output of a failed `up`", () => {
+  it("ends the output of a failed `up`", () => {
     const messages = [{ severity: "error", resource: "", text: "timed out" }];
-    const lines = renderResultBody(runResult({ command: "up", exitCode: 1, findings: [cause("swap-on")], messages }));
-    expect(lines.slice(-4)).to.deep.equal(["1 cause found:", "  cp-0: down (swap-on)", "      next: by hand", ""]);
+    const next = { code: "swap-on", where: "cp-0", nextStep: "by hand" };
+    const result = runResult({ command: "up", verdict: "", exitCode: 1, findings: [cause("swap-on")], messages, next });
+    expect(renderAnswer(result, { isBrief: true }).at(-1)).to.equal("next: by hand");
   });
 });
 

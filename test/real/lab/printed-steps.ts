@@ -11,10 +11,11 @@ import { outputOf } from "./run-process";
 const reboot = "reboot the node";
 const onceReady = "once the pods are ready";
 
-/** Returns the commands in the first next step of the result of `up`, apart from notes. Two instructions in words count too. */
+/** Returns the commands in the next step of the result of `up`: its first refusal's, or else its first fault's. Two instructions in words count too. */
 export function printedCommands(output: string): readonly string[] {
   const result = output.replace(/^.*\nUpdating \(/s, "").replace(/^\d+ notes?:\n( .*\n)*/gm, "");
-  const nextStep = /^\s*next: (.*)$/m.exec(result)?.[1] ?? expect.fail(`no next step in:\n${output}`);
+  const fromRefusals = result.replace(/^.*?\n(?=Refused:\n)/s, "");
+  const nextStep = /^\s*next: (.*)$/m.exec(fromRefusals)?.[1] ?? expect.fail(`no next step in:\n${output}`);
   const found = [...nextStep.matchAll(new RegExp(`\`([^\`]+)\`|${reboot}|${onceReady}`, "g"))];
   expect(found, `no command in: ${nextStep}`).not.to.deep.equal([]);
   return found.map(([words, command = words]) => command);

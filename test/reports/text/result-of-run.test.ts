@@ -134,14 +134,15 @@ describe("a machine that is reported by both its director and its control plane"
 });
 
 describe("a result as text", () => {
-  it("starts with one line per node, and wraps at the terminal width", async () => {
+  it("starts with the service, then has one line per node, and wraps at the terminal width", async () => {
     const { entries } = await recordedRun(threeFaults.slice(0, 1));
     const first = entries.slice(
       0,
       entries.findIndex(({ kind }) => kind === "step-started"),
     );
     const end = entries.find((entry) => entry.kind === "ended");
-    const result = { ...resultOfUp(await upRun({ records: [[...first, ...(end ? [end] : [])]] })) };
+    const { service, ...result } = resultOfUp(await upRun({ records: [[...first, ...(end ? [end] : [])]] }));
+    expect(renderResultBody({ ...result, service })[0]).to.equal(service.summary);
     const lines = renderResultBody(result, { width: 60 });
     expect(lines.slice(0, 3).map((line) => line.slice(0, 10))).to.deep.equal([
       "   !  cp-0",
@@ -153,7 +154,7 @@ describe("a result as text", () => {
   });
 
   it("groups the same fault on several nodes, and uses colour only on request", async () => {
-    const result = resultOfUp(await upRun());
+    const { service: _service, ...result } = resultOfUp(await upRun());
     const finding = { severity: "fault", cause: "kubelet is stopped", evidence: "inactive (dead)" } as const;
     const findings = ["cp-0", "cp-1"].map((where) => ({ ...finding, where }));
     const text = renderResultBody({ ...result, nodes: [], findings, blockers: [], messages: [], resources: [] });

@@ -3,14 +3,27 @@
 import { isDeepStrictEqual } from "node:util";
 import type { RunResult } from "../../../reports/run-result";
 
-/** Leaves out the plan. If the update was refused just as its preview said, leaves out the findings and the refusals too. */
+/** Leaves out the plan. If the update took no step and found what its preview showed, leaves that out too. */
 export function withoutPreviewed(result: RunResult, preview: RunResult | undefined): RunResult {
-  const isRefused = result.steps.length === 0 && result.blockers.length > 0;
-  if (!isRefused || preview === undefined || !isDeepStrictEqual(refusalKeys(result), refusalKeys(preview)))
-    return { ...result, plan: [] };
+  const isRepeat =
+    preview !== undefined && result.steps.length === 0 && isDeepStrictEqual(refusalKeys(result), refusalKeys(preview));
+  if (!isRepeat) return { ...result, plan: [] };
   const shown = new Set(preview.findings.map(findingKey));
   const findings = result.findings.filter((finding) => !shown.has(findingKey(finding)));
-  return { ...result, plan: [], findings, blockers: [] };
+  const rest = { ...result, plan: [], findings, blockers: [] };
+  if (!isDeepStrictEqual(statusKeys(result), statusKeys(preview))) return rest;
+  const { service: _service, backup: _backup, ...withoutStatus } = rest;
+  return { ...withoutStatus, nodes: [], skipped: [], clusters: [] };
+}
+
+/** Checks whether the preview has ended with the same next step, which it does if it has no plan. */
+export function repeatsNextStep(result: RunResult, preview: RunResult | undefined): boolean {
+  const keyOf = (own: RunResult) => [own.next?.code, own.next?.where, refusalKeys(own)];
+  return preview?.plan.length === 0 && result.steps.length === 0 && isDeepStrictEqual(keyOf(result), keyOf(preview));
+}
+
+function statusKeys({ service, nodes, clusters }: RunResult): readonly unknown[] {
+  return [service?.health, ...[...nodes, ...clusters].map(({ name, health }) => [name, health])];
 }
 
 /** Leaves out the texts, because the revisions in them rise between the preview and the update while etcd is in use. */
