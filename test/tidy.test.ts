@@ -367,7 +367,7 @@ describe("source files", () => {
     const own = ["ANSWERS", "CALLS", "EVENTS", "HOLD", "KEYS", "LIVE"];
     // System and product variables.
     const others =
-      /^(AWS_ENDPOINT_URL_STS|AWS_EC2_METADATA_(DISABLED|SERVICE_ENDPOINT)|CI|HOME|PATH|XDG_(CACHE|STATE)_HOME|RUSTUP_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|QUORATE_LOCK_FOLDER|PULUMI_NODEJS_TYPESCRIPT|NODE_OPTIONS|NODE_TLS_REJECT_UNAUTHORIZED|npm_command)$/;
+      /^(AWS_ENDPOINT_URL_STS|AWS_EC2_METADATA_(DISABLED|SERVICE_ENDPOINT)|CI|HOME|PATH|XDG_(CACHE|STATE)_HOME|RUSTUP_HOME|PULUMI_HOME|QUORATE_(GZIP_)?DETAILS|QUORATE_LOCK_FOLDER|PULUMI_NODEJS_TYPESCRIPT|NODE_OPTIONS|NODE_TLS_REJECT_UNAUTHORIZED|npm_command)$/;
     const read = sourceFiles("test").flatMap(({ text }) =>
       [...text.matchAll(/process\.env(?:\.|\[")(\w+)/g)].map(([, name = ""]) => name),
     );

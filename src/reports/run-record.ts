@@ -65,7 +65,6 @@ export const serviceSchema = z.object({
   health: healthSchema.describe("up: a request has succeeded. unknown: nothing proves or disproves that it serves."),
   summary: z.string().describe("One sentence."),
 });
-export type Service = Readonly<z.infer<typeof serviceSchema>>;
 
 /** The `where` of a step or finding that concerns the whole BOSH director. */
 export const wholeDirector = "director";

@@ -5,9 +5,13 @@ import { apiResultsOf } from "../../nodes/api/failures";
 import { containersOf, type NodeObservation, valueIn } from "../../nodes/observation";
 import { manifestOf } from "../../nodes/plan/drift";
 import { controlPlaneComponents } from "../../nodes/pod";
-import type { Service } from "../../reports/run-record";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
+
+export interface Service {
+  readonly health: "up" | "partial" | "down" | "unknown";
+  readonly summary: string;
+}
 
 type State = "running" | "down" | "unknown";
 

@@ -18,7 +18,7 @@ import { type RecoveryCheck, recoveryNotChecked } from "../../control-plane/plan
 import { withoutSymptomRemedies } from "../../control-plane/plan/report/remedies";
 import { damagedRecordKind, isWhole, restoreFindings } from "../../control-plane/plan/restore/unfinished";
 import { isWait } from "../../control-plane/step";
-import { serviceOf } from "../../control-plane/text/service";
+import { type Service, serviceOf } from "../../control-plane/text/service";
 import { type Advice, advice, maskAdvice, quorate } from "../../core/advice";
 import { type Finding, fault, hasFault, note, shellDeniedCode } from "../../core/finding";
 import { pendingCode } from "../../core/inconclusive-codes";
@@ -31,7 +31,6 @@ import { answered } from "../../etcd/observation";
 import { resolveMembers } from "../../etcd/settings";
 import { isKubelet } from "../../nodes/declaration";
 import { type NodeObservation, observedNode, seen, valueIn } from "../../nodes/observation";
-import type { Service } from "../../reports/run-record";
 import type { RecordedControlPlane } from "../../stack/recorded-control-plane";
 import { checkDiscoveredRecovery } from "../discovered-recovery";
 import { BackupKeySearch } from "../open/backup-keys";
