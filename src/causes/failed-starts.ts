@@ -3,9 +3,9 @@
 import { hasExited } from "../nodes/container-diff";
 import { componentOfService, manifestFileName, type NodeDeclaration } from "../nodes/declaration";
 import { containersOf, type ObservedNode, type ServiceObservation, valueIn } from "../nodes/observation";
+import { isAboutOthers } from "../nodes/previous-crash";
 import { isPodService } from "../nodes/role";
 import { depthOf } from "./dependencies";
-import { isAboutOthers } from "./log-search";
 
 export interface FailedStart {
   readonly component: string;

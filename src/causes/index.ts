@@ -5,12 +5,14 @@ import { findingWithoutPasswords } from "../core/password";
 import type { EtcdDeclaration } from "../etcd/declaration";
 import { resolveMember } from "../etcd/settings";
 import { clusterNoteKinds } from "../nodes/api/checks";
+import { findCrashingPods } from "../nodes/api/pending";
 import { type NodeObservation, type ObservedNode, observedNode } from "../nodes/observation";
 import type { Cause } from "./cause";
 import { distanceTo } from "./dependencies";
 import { etcdCauses } from "./etcd";
 import { isOnlyMember } from "./etcd/member";
 import { componentOf, type FoundCause, groupUnderCauses } from "./grouping";
+import { hasDiskFault } from "./host/disk-faults";
 import { nodeCauses, vagueCauses } from "./node-causes";
 import { type NodeFacts, nodeFacts } from "./node-facts";
 import { possibleEffects, requestCauses } from "./requests";
@@ -35,7 +37,10 @@ export function findCauses(
 ): readonly Finding[] {
   const observed = observations.flatMap(({ node }) => observedNode(observations, node) ?? []);
   const faultyComponents = (node: ObservedNode) =>
-    new Set(symptoms.filter(({ where, severity }) => where === node.node && severity === "fault").map(componentOf));
+    new Set([
+      ...symptoms.filter(({ where, severity }) => where === node.node && severity === "fault").map(componentOf),
+      ...findCrashingPods(node).map(({ component }) => component),
+    ]);
   const nodes = observed.map((node) => ({
     ...nodeFacts(node, faultyComponents(node), manifestDirectory),
     etcdClient: etcd && resolveMember(etcd, node.node)?.client,
@@ -75,9 +80,10 @@ function isOneOf(list: readonly Cause[], { code }: Finding): boolean {
   return list.some((cause) => cause.code === code);
 }
 
-/** Checks whether a cause only restates a more specific one on its node, or the failure of a component that it needs. */
+/** Checks whether a cause only restates a more specific one on its node, the state of a disk, or the failure of a component that it needs. */
 function isRedundant({ finding }: FoundCause, earlier: readonly FoundCause[], node: NodeFacts): boolean {
   const own = componentOf(finding);
+  if (own !== "host" && hasDiskFault(node, `${finding.cause} ${finding.evidence}`)) return true;
   const isNeeded = (component: string) => distanceTo(own, component) !== undefined;
   if (isOneOf(vagueCauses, finding))
     return earlier.some(

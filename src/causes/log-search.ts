@@ -2,6 +2,7 @@
 
 import { shortenMessage } from "../core/shorten-message";
 import { componentOfService } from "../nodes/declaration";
+import { isAboutOthers } from "../nodes/previous-crash";
 import type { NodeFacts, ServerFacts } from "./node-facts";
 
 /** Returns the first matching message of each unhealthy server that has one. */
@@ -69,13 +70,6 @@ export function errorText(line: string): string {
 /** Checks whether all of a server's errors are about reaching another component. */
 export function isWaitingForOthers(server: ServerFacts): boolean {
   return server.errors.every(isAboutOthers);
-}
-
-/** Checks whether an error only says that another component did not answer. */
-export function isAboutOthers(text: string): boolean {
-  return /connection refused|i\/o timeout|deadline exceeded|no route to host|TLS handshake|EOF|leader ?election lost|lost lease|etcdserver: (request timed out|no leader)|\b503\b|unhealthy cluster/i.test(
-    text,
-  );
 }
 
 /** Returns the first text that matches, shortened for use as evidence. */

@@ -15,6 +15,7 @@ import {
   valueIn,
 } from "../nodes/observation";
 import { commandLineOf, containersIn, flagOf, hostPathOf, podIdentity, podName } from "../nodes/pod";
+import { findPreviousCrash } from "../nodes/previous-crash";
 import { distanceTo } from "./dependencies";
 import { isRuntimeError } from "./runtime/error-patterns";
 
@@ -39,7 +40,7 @@ export interface PodFacts extends ServerFacts {
   readonly pod: JsonObject;
   /** Newest first. */
   readonly containers: readonly ContainerObservation[];
-  /** The newest instance of each container, unless it was created from an earlier manifest. */
+  /** The newest instance of each container, unless it is from an earlier manifest. Between two crashes, the one that crashed. */
   readonly currentContainers: readonly ContainerObservation[];
   /** The `errors` of the pod's sandbox or of the container runtime. They belong to the node. */
   readonly runtimeErrors: readonly string[];
@@ -214,7 +215,8 @@ function podFacts(
   const name = podName(pod);
   const words = containersIn(pod).flatMap(commandLineOf);
   const containers = containersOf(seen, name) ?? [];
-  const currentContainers = currentOf(pod, containers, modifiedAtSeconds);
+  const crashed = isWell ? undefined : findPreviousCrash(seen, name);
+  const currentContainers = currentOf(pod, crashed === undefined ? containers : [crashed], modifiedAtSeconds);
   const isOutdated = currentContainers.length === 0 && containers.some(({ state }) => state === "exited");
   // The runtime gives the reason "Unknown" to a container that a reboot ended. Its last log line explains nothing.
   const messages = currentContainers.flatMap(({ state, reason, message }) =>

@@ -26,6 +26,7 @@ const unitSchema = z.object({
     .optional()
     .describe("A required unit that does not exist, and the files that name it. Checked only if the unit is down."),
   program: z.string().optional().describe("The executable in the unit's ExecStart."),
+  programMode: z.string().optional().describe("Octal. Read only if the program exists and could not be executed."),
   exitStatus: z.number().int().optional().describe("The exit status of the main process, if it exited with an error."),
   lines: z
     .array(lineSchema)
@@ -113,6 +114,10 @@ const roomSchema = z.object({
       inodesFree: z.number(),
     }),
   ),
+  largestFiles: z
+    .array(z.object({ path, kilobytes: z.number() }))
+    .optional()
+    .describe("The largest files that a short search of the full file systems found, largest first."),
   killed: z.array(lineSchema).describe("Kernel log lines about OOM-killed processes."),
   conntrack: z
     .object({ entries: z.number(), entriesMax: z.number() })

@@ -28,7 +28,7 @@ const exceptions: Readonly<Record<string, readonly [lines: number, reason: strin
   "nodes/diagnostics/preflight.hbs": [1, "searches client data, which stays on the node"],
   "nodes/parts/containerd.hbs": [1, "checks that a process exists; the whole status is sent too"],
   "nodes/probe/api.hbs": [1, "selects log lines"],
-  "nodes/probe/containers.hbs": [5, "chooses the containers and logs to collect; the whole JSON is sent too"],
+  "nodes/probe/containers.hbs": [6, "chooses the containers and logs to collect; the whole JSON is sent too"],
 };
 
 const isParsing = (line: string) => !/^\s*#/.test(line) && signs.some((sign) => sign.test(line));

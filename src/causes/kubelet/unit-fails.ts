@@ -5,9 +5,9 @@ import { shortenMessage } from "../../core/shorten-message";
 import { componentOfService } from "../../nodes/declaration";
 import type { UnitLine } from "../../nodes/diagnostics";
 import { valueIn } from "../../nodes/observation";
+import { isAboutOthers } from "../../nodes/previous-crash";
 import type { Cause, DecidingError } from "../cause";
 import { hasDiskFault } from "../host/disk-faults";
-import { isAboutOthers } from "../log-search";
 import type { NodeFacts } from "../node-facts";
 import { criDisabled } from "../runtime/cri-disabled";
 

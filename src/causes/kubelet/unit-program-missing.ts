@@ -16,10 +16,10 @@ export const unitProgramMissing: Cause = {
     meaning: "A service cannot start, because systemd cannot execute its program.",
     cause:
       "The path in `ExecStart` is wrong, the package was removed or upgraded halfway, or the file lost its execute permission.",
-    act: "Check `systemctl cat NAME`. Correct the path or reinstall the package, then run `systemctl daemon-reload && systemctl restart NAME`.",
+    act: "Check `systemctl cat NAME`. Correct the path or the mode, or reinstall the package, then run `systemctl daemon-reload && systemctl restart NAME`.",
   },
   find: (node) =>
-    (node.clues.units ?? []).flatMap(({ name, state, program, exitStatus = 0 }) => {
+    (node.clues.units ?? []).flatMap(({ name, state, program, programMode, exitStatus = 0 }) => {
       const about = componentOfService(name);
       const isFailing = /^(activating|failed)/.test(state) && !node.isWell(about);
       if (!isFailing || program === undefined || !statuses.includes(exitStatus)) return [];
@@ -28,10 +28,14 @@ export const unitProgramMissing: Cause = {
         [name],
         /(?:Failed (?:at step EXEC|to (?:locate|execute))|error while loading shared libraries|symbol lookup error)[^:]*: (.*)/,
       );
-      const reason = found?.match[1]?.slice(0, 200) ?? `exit status ${exitStatus}`;
-      const repair = /permission denied/i.test(reason)
-        ? `run \`chmod 755 ${quoteWord(program)}\``
-        : `correct ExecStart (see \`systemctl cat ${name}\`) if the program is at another path; otherwise ${reinstallAdvice(name)}`;
+      // The journal may lack the reason: systemd words it differently by version, and a full disk loses it.
+      const lacksMode = programMode !== undefined && (Number.parseInt(programMode, 8) & 0o111) === 0;
+      const reason =
+        found?.match[1]?.slice(0, 200) ?? (lacksMode ? `it has mode ${programMode}` : `exit status ${exitStatus}`);
+      const repair =
+        lacksMode || /permission denied/i.test(reason)
+          ? `run \`chmod 755 ${quoteWord(program)}\``
+          : `correct ExecStart (see \`systemctl cat ${name}\`) if the program is at another path; otherwise ${reinstallAdvice(name)}`;
       return [
         {
           about,

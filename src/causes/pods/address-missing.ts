@@ -1,19 +1,22 @@
 // Detects a server that is configured with an address that the node does not have, usually after an address change.
 
 import { isIP } from "node:net";
+import { type Advice, advice, inProject, quorate } from "../../core/advice";
 import { quoteWord } from "../../core/quote";
-import { hostOfUrl, includesHost, isWildcardHost, withoutBrackets } from "../../core/url";
+import { hostOfUrl, includesHost, isLoopbackHost, isWildcardHost, withoutBrackets } from "../../core/url";
 import type { Cause, CauseFinding } from "../cause";
 import { depthOf } from "../dependencies";
 import { firstMatch, listNames, matchServerErrors } from "../log-search";
 import type { NodeFacts, ServerFacts } from "../node-facts";
 
+/** The flags with the address by which the cluster knows the node. */
+const identityFlags = ["initial-advertise-peer-urls", "advertise-address"];
+
 const addressFlags = [
   "listen-client-urls",
   "listen-peer-urls",
   "advertise-client-urls",
-  "initial-advertise-peer-urls",
-  "advertise-address",
+  ...identityFlags,
   "bind-address",
 ];
 
@@ -23,10 +26,10 @@ export const addressMissing: Cause = {
   explanation: {
     meaning: "A manifest or systemd unit uses an address that the node does not have.",
     cause: "The node's address changed, or a manifest was copied from another node.",
-    act: "The quickest fix is to give the node its old address back. Otherwise, update its certificates, its manifests and its etcd member to the new address.",
+    act: "The quickest fix is to give the node its old address back. Otherwise, run `quorate readdress NODE=ADDRESS` and `quorate up`, which update its certificates, its manifests and its etcd member.",
     avoid: "Do not change the address only in the etcd manifest: the other members still use the old address.",
   },
-  find: (node) => {
+  find: (node, peers) => {
     const own = node.clues.network?.addresses ?? [];
     if (own.length === 0) return [];
     const errors = matchServerErrors(
@@ -47,6 +50,7 @@ export const addressMissing: Cause = {
     const servers = addresses.map((address) =>
       describe(
         node,
+        peers,
         address,
         found.filter((use) => use.address === address),
       ),
@@ -77,20 +81,56 @@ interface AddressUse {
   readonly line?: string;
 }
 
-function describe({ clues }: NodeFacts, address: string, uses: readonly AddressUse[]): CauseFinding {
+function describe(
+  node: NodeFacts,
+  peers: readonly NodeFacts[],
+  address: string,
+  uses: readonly AddressUse[],
+): CauseFinding {
   const servers = uses.map(({ server }) => server).sort((a, b) => depthOf(a.name) - depthOf(b.name));
   const files = servers.map(({ fileName }) => fileName).join(" and ");
-  const own = (clues.network?.addresses ?? []).filter((candidate) => !/^(127\.|::1$|fe80)/.test(candidate));
+  const own = (node.clues.network?.addresses ?? []).filter((candidate) => !/^(127\.|::1$|fe80)/.test(candidate));
   return {
     about: servers[0]?.name ?? "host",
     cause: `${listNames(servers)} ${servers.length > 1 ? "are" : "is"} configured to use ${address}, which this node does not have (it has ${own.slice(0, 4).join(", ")})`,
     evidence: uses[0]?.line,
-    nextStep: `fix the address in ${files} if it was copied from another node; otherwise, if no other machine has it, assign ${address} to the node again${assignment(address, own)}`,
+    nextStep: hasMoved(node, peers, address)
+      ? moveAdvice(node.node, address, own)
+      : `fix the address in ${files} if it was copied from another node; otherwise, ${assignAdvice(address, own)}`,
   };
 }
 
+/** After a move, no server is configured with an address that the node has. A typo or a copied manifest leaves some that are. */
+function hasMoved({ servers, clues }: NodeFacts, peers: readonly NodeFacts[], address: string): boolean {
+  const configured = servers.flatMap(addressesOf).filter((candidate) => !isLoopbackHost(candidate));
+  const isOfPeer = peers.some((peer) => includesHost(peer.clues.network?.addresses, address));
+  const isAdvertised = servers.some((server) => includesHost(addressesIn(server, identityFlags), address));
+  return (
+    isAdvertised && !isOfPeer && !configured.some((candidate) => includesHost(clues.network?.addresses, candidate))
+  );
+}
+
+function moveAdvice(node: string, old: string, own: readonly string[]): Advice {
+  // A node also has the addresses of its bridges and tunnels. The one that is nearest to the old address is the likeliest.
+  const sharedLength = (address: string) => [...old].findIndex((character, index) => address[index] !== character);
+  const candidates = own
+    .filter((address) => isIP(address) === isIP(old))
+    .sort((a, b) => sharedLength(b) - sharedLength(a));
+  const [address = "ADDRESS"] = candidates;
+  const init = inProject("", advice`${quorate("init")}, `);
+  return advice`if ${address} is the node's new address, run ${init}${quorate("readdress", `${node}=${address}`)}, then ${quorate("up")}; or, ${assignAdvice(old, candidates)}`;
+}
+
+function assignAdvice(address: string, own: readonly string[]): string {
+  return `if no other machine has it, assign ${address} to the node again${assignment(address, own)}`;
+}
+
 function addressesOf(server: ServerFacts): readonly string[] {
-  const texts = addressFlags.flatMap((flag) => server.flag(flag)?.split(",") ?? []);
+  return addressesIn(server, addressFlags);
+}
+
+function addressesIn(server: ServerFacts, flags: readonly string[]): readonly string[] {
+  const texts = flags.flatMap((flag) => server.flag(flag)?.split(",") ?? []);
   return texts
     .map((text) => hostOfUrl(text) ?? withoutBrackets(text))
     .filter((address) => isIP(address) > 0 && !isWildcardHost(address));

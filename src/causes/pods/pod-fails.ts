@@ -1,19 +1,15 @@
 // Reports a static pod that fails with an error that no other cause recognises. This is the last fallback.
 
-import { isRoutineLine } from "../../core/last-error";
 import { quoteWord } from "../../core/quote";
 import { shortenMessage } from "../../core/shorten-message";
 import type { ContainerObservation } from "../../nodes/observation";
+import { hasOwnError } from "../../nodes/previous-crash";
 import type { Cause, DecidingError } from "../cause";
 import { hasDiskFault } from "../host/disk-faults";
 import { kernelLimit } from "../host/kernel-limit";
-import { isAboutOthers } from "../log-search";
 import type { NodeFacts } from "../node-facts";
 import { executableMissing } from "./executable-missing";
 import { imageMissing } from "./image-missing";
-
-/** A container that was stopped by a signal or a reboot did not choose its last log line. */
-const stoppedCodes: readonly number[] = [0, 137, 143];
 
 export const podFails: Cause = {
   code: "pod-fails",
@@ -61,11 +57,4 @@ export function findPodErrors(
 function hasSharedCause(node: NodeFacts): boolean {
   const found = [imageMissing, executableMissing, kernelLimit].flatMap((cause) => cause.find(node, []));
   return found.some(({ about }) => about === "runtime");
-}
-
-function hasOwnError({ state, reason, exitCode, message }: ContainerObservation): boolean {
-  if (message === undefined || state === "running" || reason === "Unknown") return false;
-  const isBeingCreated = state === "waiting" && reason !== "CrashLoopBackOff";
-  if (!isBeingCreated && exitCode !== undefined && stoppedCodes.includes(exitCode)) return false;
-  return !isRoutineLine(message) && !isAboutOthers(message);
 }

@@ -2,6 +2,7 @@
 
 import { isJsonList, isJsonObject, type JsonValue } from "../../core/json";
 import { withoutPasswords } from "../../core/password";
+import { findPreviousCrash } from "../../nodes/previous-crash";
 import type { Cause } from "../cause";
 import { isWaitingForOthers } from "../log-search";
 import type { NodeFacts, PodFacts } from "../node-facts";
@@ -25,7 +26,7 @@ export const unlikePeers: Cause = {
     return node.pods.flatMap((pod) => {
       const twins = peers.filter(isComparable).flatMap((peer) => {
         const twin = peer.pod(pod.name);
-        return twin?.isWell === true ? [{ peer, settings: settingsOf(peer, twin) }] : [];
+        return twin !== undefined && isRunningWell(peer, twin) ? [{ peer, settings: settingsOf(peer, twin) }] : [];
       });
       if (pod.isWell || twins.length === 0 || pod.runtimeErrors.length > 0) return [];
       if (pod.errors.length > 0 && isWaitingForOthers(pod)) return [];
@@ -49,6 +50,11 @@ export const unlikePeers: Cause = {
     });
   },
 };
+
+/** `isWell` is not enough: a preview leaves out the faults of a pod whose manifest it will write. */
+function isRunningWell({ seen }: NodeFacts, { name, isWell, containers: [newest] }: PodFacts): boolean {
+  return isWell && newest?.state === "running" && newest.ready !== false && findPreviousCrash(seen, name) === undefined;
+}
 
 function listOf(title: string, all: readonly string[]): readonly string[] {
   const more = all.length > shown ? ` and ${all.length - shown} more` : "";

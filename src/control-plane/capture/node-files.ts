@@ -11,11 +11,11 @@ import { isMembershipChange } from "../../nodes/files/formats";
 import { hostAddresses } from "../../nodes/files/formats/hosts";
 import { updatedLabel } from "../../nodes/files/labels";
 import { isPattern, matchesPattern } from "../../nodes/files/patterns";
-import { observedFile, readersOlderThan } from "../../nodes/files/readers";
+import { observedFile } from "../../nodes/files/readers";
 import { entryDigest } from "../../nodes/files/tree/checksums";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
 import { findIdleReader } from "../../nodes/plan/failing-readers";
-import { diffFiles, entryFor, isAlteredProgram, withoutWriters } from "../../nodes/plan/file-drift";
+import { diffFiles, entryFor, isAlteredProgram, staleReaders, withoutWriters } from "../../nodes/plan/file-drift";
 import { entryPath, liveDigest } from "../plan/changes/applied-files";
 import { appliedFile, describeDamage, findUpgrades } from "../plan/changes/file-changes";
 import { apiServer, isWrittenByKubeadm, withVersions } from "../plan/changes/file-versions";
@@ -215,12 +215,8 @@ function proofObjection(
   return { kind: "unloaded", reason: `${stale} has not loaded it yet` };
 }
 
-/** Returns a reader that started before the content changed. A `chmod` or `chown` after its start does not count. */
+/** Returns a reader that started before the content changed. */
 export function findStaleReader({ node, declared }: NodeUpdate, path: string, readers: readonly string[]) {
   const live = observedFile(node, path);
-  if (live === undefined) return undefined;
-  const hasNewAttributes = diffFiles(node, declared).some((own) => own.kind === "file-attributes" && own.path === path);
-  // Without that explanation, an old modification time may have come with `mv` or `cp -p`.
-  const changedAtSeconds = (hasNewAttributes ? live.modifiedAtSeconds : undefined) ?? live.changedAtSeconds;
-  return readersOlderThan(node, readers, { ...live, changedAtSeconds })[0];
+  return live && staleReaders(node, readers, live, entryFor(declared.files ?? {}, path)?.[1])[0];
 }

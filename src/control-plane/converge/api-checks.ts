@@ -1,6 +1,7 @@
 // Decides when the API checks run, and how long a run waits for them to pass. They are the last evidence before an all-clear, so a
 // repair does not pay for them while it still has other work.
 
+import { findNewCa } from "../../causes/certificates/newer-than-data";
 import type { Clock } from "../../core/clock";
 import { pendingCode } from "../../core/inconclusive-codes";
 import { knownFields } from "../../core/known-fields";
@@ -42,16 +43,19 @@ export function withApiChecks(
   nodes: ApiAccess,
   timeoutFor?: (node: string) => number,
 ): Promise<Observations> {
-  const check = async (observation: NodeObservation): Promise<NodeObservation> => {
+  const check = async (observation: NodeObservation, withWorkers?: true): Promise<NodeObservation> => {
     if (observation.kind !== "observed") return observation;
     const request = apiCheckRequest(observation);
     if (request === undefined || isLeaderless(observation)) return observation;
-    const checked = await nodes.checkApi?.(observation.node, request, timeoutFor?.(observation.node));
+    const wanted = { ...request, ...knownFields({ withWorkers }) };
+    const checked = await nodes.checkApi?.(observation.node, wanted, timeoutFor?.(observation.node));
     if (checked === undefined) return observation;
     const timedOut = checked.isTimedOut ? [...(observation.timedOut ?? []), "api"] : undefined;
-    return { ...observation, api: checked.api, ...knownFields({ timedOut }) };
+    const result = { ...observation, api: checked.api, ...knownFields({ timedOut }) };
+    // The workers show whether a new CA has locked the clients out.
+    return withWorkers === undefined && findNewCa(result) !== undefined ? check(observation, true) : result;
   };
-  return Promise.all(observations.map(check));
+  return Promise.all(observations.map((observation) => check(observation)));
 }
 
 /**

@@ -1,16 +1,19 @@
 // Finds the root causes of faults, for `quorate doctor` and previews.
 
 import { findCauses } from "../../causes";
+import { newCaFindings, newCaKind } from "../../causes/certificates/newer-than-data";
 import type { Advice } from "../../core/advice";
 import { type Finding, shellDeniedCode } from "../../core/finding";
-import { isInconclusiveCode } from "../../core/inconclusive-codes";
+import { isInconclusiveCode, pendingCode } from "../../core/inconclusive-codes";
 import { knownFields } from "../../core/known-fields";
-import type { EtcdHistory } from "../../etcd/assessment";
+import { findCrashingPods } from "../../nodes/api/pending";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { ControlPlaneWithRoles } from "../discover/roles";
+import { knownCas } from "../plan/certificates/declared-credentials";
 import { followsFromReplacedCa, groupUnderReplacedCas, isReplacement } from "../plan/certificates/replaced-ca-findings";
+import type { History } from "../plan/history";
 import { withoutResetEffects } from "../plan/machines/reset-node";
 import { withoutSymptomRemedies } from "../plan/report/remedies";
 import { isWait } from "../step";
@@ -21,7 +24,7 @@ import { isOutdated, isRepaired, isRewritten, runUp, withRepairAdvice } from "./
 interface DiagnosisOptions {
   /** The next step for a broken etcd member. */
   readonly etcdNextStep?: Advice | undefined;
-  readonly history?: EtcdHistory | undefined;
+  readonly history?: History | undefined;
   /** Selects the symptoms that count as a fault of their component. Default: all. */
   readonly counts?: (symptom: Finding) => boolean;
 }
@@ -46,7 +49,20 @@ export function diagnoseNodes(
   const findings = groupUnderReplacedCas(
     findCauses(observations, symptoms.filter(counts), controlPlane.manifestDirectory, controlPlane.etcd),
   );
-  return { livePlan, symptoms, findings: withoutResetEffects(foldUnderReplacedCa(findings), observations) };
+  const observed = observations.filter((node) => node.kind === "observed");
+  // A pod whose crashes have a cause is broken, and not just unverified.
+  const crashing = observed.filter((node) =>
+    findCrashingPods(node).some(({ component }) =>
+      findings.some(({ where, about }) => where === node.node && about === component),
+    ),
+  );
+  const isOpen = ({ code, where }: Finding) => code !== pendingCode || !crashing.some(({ node }) => node === where);
+  const isReplaced = findings.some(({ kind }) => kind === "certificates-ca-replaced");
+  const newCa = isReplaced
+    ? []
+    : newCaFindings(observed, Object.keys(knownCas(controlPlane, history?.lastAuthorities)));
+  const all = [...foldUnderReplacedCa(findings).filter(isOpen), ...newCa];
+  return { livePlan, symptoms: symptoms.filter(isOpen), findings: withoutResetEffects(all, observations) };
 }
 
 /** Gives doctor's findings the codes and the advice that a preview has. `declaredPlan` is the plan of `up`, if there is a stack. */
@@ -115,7 +131,7 @@ export function causesOutsidePlan(
   if (!observations.some(({ node }) => observedNode(observations, node)?.clues !== undefined)) return [];
   const counts = (symptom: Finding): boolean => !isRewritten(symptom, plan) && !isInconclusiveCode(symptom.code);
   return diagnoseNodes(controlPlane, observations, { counts })
-    .findings.filter(({ code, severity }) => code !== undefined && severity === "fault")
+    .findings.filter(({ kind, code, severity }) => code !== undefined && severity === "fault" && kind !== newCaKind)
     .filter((cause) => !plan.drifts.some((drift) => isReplacement(drift) && followsFromReplacedCa(cause, drift.node)))
     .filter((cause) => {
       const node = observedNode(observations, cause.where);

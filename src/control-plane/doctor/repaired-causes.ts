@@ -16,6 +16,7 @@ import {
   seen,
   valueIn,
 } from "../../nodes/observation";
+import { findPreviousCrash } from "../../nodes/previous-crash";
 import type { Drift, Plan } from "../control-plane-plan";
 import { findDisposableFile } from "../plan/causes/kubelet-repairs";
 import { changedPaths, isAboutPod, isWait, type Step } from "../step";
@@ -119,7 +120,7 @@ function isRepairedByFile(cause: Finding, drifts: readonly FileDrift[]): boolean
 
 /** Checks whether a pod's error is about a file that has changed since the pod exited. */
 export function isOutdated(cause: Finding, node: ObservedNode): boolean {
-  const [newest] = containersOf(node, cause.about ?? "") ?? [];
+  const newest = findPreviousCrash(node, cause.about ?? "") ?? containersOf(node, cause.about ?? "")?.[0];
   const {
     changedAtSeconds = 0,
     kind,

@@ -51,6 +51,7 @@ const responseSchema = z.object({
     .describe('"not-sent" means that curl could not use the kubeconfig\'s certificate, key or CA.'),
   status: z.number().int().optional().describe("The HTTP status, if the server answered."),
   message: z.string().optional().describe("The error from the server or from curl. Absent for a success."),
+  createdAtSeconds: seconds.optional().describe("When the returned Node or Lease was created."),
   lease: leaseSchema.optional(),
   leases: z.array(leaseSchema).optional().describe("The leases of all kubelets."),
   workers: z

@@ -1,6 +1,8 @@
 // Finds the API checks that prove nothing yet, because a component has only just started. They are neither healthy nor broken.
 
+import { shortenMessage } from "../../core/shorten-message";
 import type { ObservedNode } from "../observation";
+import { findPreviousCrash } from "../previous-crash";
 import { leaderElectedPods } from "./checks";
 import {
   type ApiFailure,
@@ -28,7 +30,20 @@ const deniedAtStartSeconds = 10;
 export function findPendingChecks(node: ObservedNode): readonly PendingCheck[] {
   const excused = findExcusedFailures(node).map(asPending);
   const leases = inheritedLeases(node).filter((own) => !excused.some(({ component }) => component === own.component));
-  return [...excused, ...leases, ...deniedClients(node)];
+  return [...findCrashingPods(node), ...excused, ...leases, ...deniedClients(node)];
+}
+
+/** A pod that is between two crashes can pass every check. */
+export function findCrashingPods(node: ObservedNode): readonly PendingCheck[] {
+  if (apiResultsOf(node) === undefined) return [];
+  return ["kube-apiserver", ...leaderElectedPods].flatMap((component) => {
+    const error = findPreviousCrash(node, component)?.message;
+    if (error === undefined) return [];
+    return {
+      component,
+      problem: `the previous container of ${component} failed: ${shortenMessage(error).slice(0, 300)}`,
+    };
+  });
 }
 
 function asPending({ response, problem }: ApiFailure): PendingCheck {

@@ -23,7 +23,7 @@ const observedFileSchema = z.object({
   modifiedAtSeconds: seconds
     .optional()
     .describe(
-      "When the content was modified. For a missing file, the nearest directory's time. Only a search reports it.",
+      "When the content was modified. For a missing file, the nearest directory's time. Reported by a search, and for a file with another mode or owner than declared.",
     ),
   sha256: z.string().optional().describe("Of the bytes. Absent for a program."),
   checksum: z

@@ -32,7 +32,7 @@ export function diffFiles(node: ObservedNode, { files = {}, staticPods = {} }: N
       return [{ kind: "file-missing", ...subject, ...knownFields({ detail }) }];
     }
     const notLoadedBy = () =>
-      file.kind === "shared" || file.kind === "packaged" ? [] : readersOlderThan(node, subject.readers, live);
+      file.kind === "shared" || file.kind === "packaged" ? [] : staleReaders(node, subject.readers, live, file);
     if (mustBeAbsent(file)) return [{ kind: "file-stray", ...subject, pattern, notLoadedBy: notLoadedBy() }];
     const changes = attributeChanges(live, file);
     const attributes = changes.length === 0 ? [] : [{ kind: "file-attributes", ...subject, changes } as const];
@@ -41,6 +41,19 @@ export function diffFiles(node: ObservedNode, { files = {}, staticPods = {} }: N
     const loading = { notLoadedBy: notLoadedBy(), ...(isReloaded(live) && ({ isReloaded: true } as const)) };
     return [{ changes: [], ...content, kind: "file-differs", ...subject, ...loading }, ...attributes];
   });
+}
+
+/** Returns the readers that started before the content changed. A `chmod` or `chown` after their start does not count. */
+export function staleReaders(
+  node: ObservedNode,
+  readers: readonly string[],
+  live: ObservedFile,
+  file?: FileDeclaration,
+) {
+  const hasNewAttributes = file !== undefined && attributeChanges(live, file).length > 0;
+  // Without that explanation, an old modification time may have come with `mv` or `cp -p`.
+  const changedAtSeconds = (hasNewAttributes ? live.modifiedAtSeconds : undefined) ?? live.changedAtSeconds;
+  return readersOlderThan(node, readers, { ...live, changedAtSeconds });
 }
 
 /** A change after the readers' start is not the writer's. A stopped reader is started with the live file. */

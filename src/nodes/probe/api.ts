@@ -65,9 +65,15 @@ function parseResponse(values: readonly string[], records: readonly ProbeRecord[
   if (check === "workers") return object.kind === "Table" ? { ...answered, workers: parseWorkers(object) } : answered;
   if (check === "worker-leases")
     return { ...answered, leases: objectsAt(object, "items").flatMap((lease) => parseLease(lease) ?? []) };
+  const createdAtSeconds = Date.parse(textAt(object, "metadata", "creationTimestamp") ?? "") / 1000 || undefined;
   return {
     ...answered,
-    ...knownFields({ lease: parseLease(object), ...parseNode(object), unavailable: parseUnavailable(object) }),
+    ...knownFields({
+      createdAtSeconds,
+      lease: parseLease(object),
+      ...parseNode(object),
+      unavailable: parseUnavailable(object),
+    }),
   };
 }
 

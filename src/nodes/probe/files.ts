@@ -38,7 +38,8 @@ export function parseFiles(stdout: string, request: FilesRequest): FilesObservat
         path,
         ...describeFile(path, output, request),
         ...knownFields({ target: output.targets.get(path), label: output.labels.get(path) }),
-        ...(request.isSearch && knownFields({ modifiedAtSeconds: modificationTime(path, output) })),
+        ...((request.isSearch || hasOtherAttributes(path, output, request)) &&
+          knownFields({ modifiedAtSeconds: modificationTime(path, output) })),
       };
       if (file.text === undefined) return file;
       const own = request.readers.filter((reader) => reader.paths.some((other) => matchesPattern(other, path)));
@@ -94,6 +95,16 @@ function indexOutput(text: string, records: readonly ProbeRecord[]) {
     damages: pairs("damaged"),
     problems: pairs("unknown"),
   };
+}
+
+function hasOtherAttributes(
+  path: string,
+  { attributes }: ReturnType<typeof indexOutput>,
+  request: FilesRequest,
+): boolean {
+  const [live, declared] = [attributes.get(path), request.declared[path]];
+  if (live === undefined || declared?.kind !== "configuration") return false;
+  return (declared.mode ?? live.mode) !== live.mode || (declared.owner ?? live.owner) !== live.owner;
 }
 
 function modificationTime(path: string, { attributes, removals }: ReturnType<typeof indexOutput>): number | undefined {

@@ -86,6 +86,24 @@ const logLine = (text: string) => base64(`2026-11-21T10:04:56.612685144Z stderr 
 const lines = (...records: readonly string[]) => `time 1795255500\n${records.join("\n")}\n`;
 
 describe("parseContainers", () => {
+  it("adds the crashed instance before a container that the kubelet lists as running", () => {
+    const running = { restartCount: 4, containerID: "containerd://c405", state: { running: {} } };
+    const ended = status({ StartedAt: 1795255490e9, FinishedAt: 1795255497e9, ExitCode: 1, Reason: "Error" });
+    const stdout = lines(
+      `kubelet-api ${base64(kubeletPods(running))}`,
+      "containerd",
+      `container b304 ${base64(JSON.stringify(ctrInfo()))}`,
+      `state b304 no ${base64(JSON.stringify(ended))}`,
+      `log ${logPath} 4 ${logLine("I1121 Starting")}`,
+      `log ${logPath} 3 ${logLine("E1121 it broke")}`,
+    );
+    const found = parseContainers(stdout, declared).containers.map(({ state, message }) => [state, message]);
+    expect(found).to.deep.equal([
+      ["running", undefined],
+      ["exited", "E1121 it broke"],
+    ]);
+  });
+
   it("uses crictl when it responds", () => {
     const stdout = lines(
       `crictl-ps ${base64(`time="2026" level=warning msg="default endpoints"\n${JSON.stringify(crictlList)}`)}`,

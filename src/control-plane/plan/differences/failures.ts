@@ -3,7 +3,6 @@
 
 import { findCauses } from "../../../causes";
 import { findFailedStarts, hasDependencies } from "../../../causes/failed-starts";
-import { isAboutOthers } from "../../../causes/log-search";
 import { vagueCauses } from "../../../causes/node-causes";
 import { withCurrentLogs } from "../../../causes/obstacles";
 import { type Finding, fault } from "../../../core/finding";
@@ -15,6 +14,7 @@ import { observedService, readerStart, withoutUnitSuffix } from "../../../nodes/
 import { containersOf, type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
+import { isAboutOthers } from "../../../nodes/previous-crash";
 import { type FileNode, isPod, isWorking, memberOf, runsPods, statusOf } from "../files/components";
 import { driftFinding } from "../report/drift-finding";
 import type { Difference } from "./difference";

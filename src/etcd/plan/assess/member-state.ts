@@ -1,6 +1,7 @@
 // Determines the state of one declared member from its node's view (the etcd probe result) and from the quorum, if there is one.
 // Evidence is considered in order of trust: failed queries first, then the endpoint's responses, then the data on disk.
 
+import { isRoutineLine } from "../../../core/last-error";
 import { includesUrl } from "../../../core/url";
 import type {
   AssessedMember,
@@ -229,7 +230,7 @@ function judgeUnresponsive(
     `its service is ${service.state}${because(service.detail)}`,
     ...etcd.logTail
       .slice(-2)
-      .filter((line) => !service.detail.includes(line))
+      .filter((line) => !service.detail.includes(line) && !isRoutineLine(line))
       .map((line) => `log: ${line}`),
   ];
   if (data.state === "unknown") return { state: "unknown", evidence };

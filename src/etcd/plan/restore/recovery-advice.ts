@@ -85,7 +85,8 @@ export function adviseBringBack({ settings }: Planning, nodes: readonly string[]
   const names = nodes.join(" and ");
   const bringBack = nodes.map((node): NextAction => ({ kind: "bring-back", node }));
   if (nodes.length === settings.length) {
-    const text = `bring ${names} back; if no machine is left, set up a new one, declare it and restore a snapshot`;
+    const moved = inProject(advice`; if an address has changed, run ${quorate("readdress", `${nodes[0]}=ADDRESS`)}`);
+    const text = advice`bring ${names} back${moved}; if no machine is left, set up a new one, declare it and restore a snapshot`;
     return { text, actions: [...bringBack, { kind: "investigate" }] };
   }
   const retire = nodes.map((node): NextAction => ({ kind: "retire-node", node }));

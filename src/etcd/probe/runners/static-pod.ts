@@ -100,7 +100,8 @@ function readService(pod: string, probe: MemberProbe, definition: EtcdDefinition
   const [newest] = containers;
   const nowSeconds = node.host.kind === "seen" ? node.host.value.timeSeconds : 0;
   const createdAtSeconds = newest?.createdAtSeconds ?? 0;
-  const isRecent = nowSeconds - createdAtSeconds < crashLoopSecondsMax;
+  // The runtime gives the reason "Unknown" to a container that a reboot ended. That is no failed start.
+  const isRecent = nowSeconds - createdAtSeconds < crashLoopSecondsMax && newest?.reason !== "Unknown";
   const manifests = node.manifests.kind === "seen" ? node.manifests.value : [];
   const manifest = manifestInPlace(pod, manifests);
   // A crash loop of the previous pod says nothing about the new one. The kubelet may take over a minute to stop the old pod.

@@ -4,6 +4,7 @@
 
 import { decodeBytes, decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../../core/probe-output";
 import type { ContainerObservation, ContainersObservation } from "../../observation";
+import { hasOwnError } from "../../previous-crash";
 import { containerOf, parseBundle, parseContainerInfo, type StatusFile } from "./containerd";
 import { parseContainerList } from "./containerd-api";
 import { parseCrictl } from "./crictl";
@@ -40,10 +41,14 @@ export function parseContainers(stdout: string, declared: DeclaredContainers): C
   if (kubelet !== undefined) {
     const containers = kubelet.map((container) => fromKubelet(container, runtime ?? [], sources));
     const replaced = (runtime ?? []).filter((container) => isReplaced(container, kubelet));
+    const crashed = (runtime ?? [])
+      .filter((container) => isPrevious(container, kubelet))
+      .map((container) => fromRuntime(container, sources))
+      .filter(hasOwnError);
     return {
       source: "kubelet-api",
       skipped: skipped.filter(({ source }) => source === "crictl").map(describeSkip),
-      containers: [...containers, ...replaced.map((container) => fromRuntime(container, sources))],
+      containers: [...containers, ...replaced.map((container) => fromRuntime(container, sources)), ...crashed],
     };
   }
   if (runtime !== undefined) return observed("containerd", skipped, runtime, sources, declared);
@@ -52,19 +57,19 @@ export function parseContainers(stdout: string, declared: DeclaredContainers): C
 
 class ContainerSources {
   readonly skipped: readonly SkippedSource[];
-  readonly logs: ReadonlyMap<string, ContainerLog>;
+  /** Newest first for each container. `key` is the end of its log directory. */
+  readonly logs: readonly (ContainerLog & { readonly key: string })[];
   readonly kubeletErrors: readonly KubeletError[];
   /** Undefined if the runtime's images were not listed. */
   private readonly images: readonly ImageNames[] | undefined;
 
   constructor(private readonly records: readonly ProbeRecord[]) {
     this.skipped = this.of("skip").map(([source = "", reason]) => ({ source, reason: skipReason(decodeText(reason)) }));
-    this.logs = new Map(
-      this.of("log").map(([path, number, text]) => [
-        decodeText(path).replace(/^.*\/([^/]+\/[^/]+)$/, "$1"),
-        { attempt: Number(number), text: decodeText(text) },
-      ]),
-    );
+    this.logs = this.of("log").map(([path, number, text]) => ({
+      key: decodeText(path).replace(/^.*\/([^/]+\/[^/]+)$/, "$1"),
+      attempt: Number(number),
+      text: decodeText(text),
+    }));
     const now = Number(this.of("time")[0]?.[0]);
     this.kubeletErrors = this.of("journal").flatMap(([text]) => parseJournal(decodeText(text), now));
     const images = attempt([], "images", () => [
@@ -162,6 +167,17 @@ function isReplaced({ id, pod, name, podUid, state }: RuntimeContainer, listed: 
   return state === "running" && own.length > 0 && own.every(isSuccessor);
 }
 
+/** Checks for the instance before a running container. The kubelet lists only the newest. */
+function isPrevious({ podUid, name, attempt }: RuntimeContainer, listed: readonly KubeletContainer[]): boolean {
+  return listed.some(
+    (next) =>
+      next.state === "running" &&
+      next.podUid === podUid &&
+      next.name === name &&
+      attempt === (next.restartCount ?? 0) - 1,
+  );
+}
+
 function fromKubelet(container: KubeletContainer, runtime: readonly RuntimeContainer[], sources: ContainerSources) {
   const { id, podUid: _uid, ...facts } = container;
   const known = runtime.find((candidate) => candidate.id === id && id !== "");
@@ -214,9 +230,9 @@ function logMessageOf(
   sources: ContainerSources,
 ): string | undefined {
   const { namespace, pod, podUid, name } = container;
-  const log = sources.logs.get(`${namespace}_${pod}_${podUid}/${name}`);
-  if (log === undefined || (attemptNumber !== undefined && log.attempt !== attemptNumber)) return undefined;
-  return lastLogError(log.text);
+  const own = sources.logs.filter(({ key }) => key === `${namespace}_${pod}_${podUid}/${name}`);
+  const log = own.find(({ attempt }) => attempt === (attemptNumber ?? attempt));
+  return log && lastLogError(log.text);
 }
 
 function hasFailed(container: RuntimeContainer): boolean {

@@ -8,7 +8,13 @@ export function parseDiskSpace(stdout: string): NonNullable<NodeDiagnostics["roo
   const records = recordsOf(stdout);
   const numberOf = (text: string | undefined) => Number(text) || 0;
   const [conntrack] = valuesOf(records, "conntrack");
+  const largest = decodeText(valuesOf(records, "largest")[0]?.[0] ?? "");
+  const largestFiles = [...largest.matchAll(/^(\d+)\t(\/.*)$/gm)].map(([, kilobytes, path = ""]) => ({
+    path,
+    kilobytes: Number(kilobytes),
+  }));
   return {
+    ...(largestFiles.length > 0 && { largestFiles }),
     places: valuesOf(records, "place").map(([path, mount, mode, kilobytes, left, inodes, inodesLeft]) => ({
       path: decodeText(path),
       mount: decodeText(mount),

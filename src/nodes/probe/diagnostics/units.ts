@@ -28,6 +28,7 @@ export function parseUnits(stdout: string): NonNullable<NodeDiagnostics["units"]
         isDisabled: read("UnitFileState") === "disabled" || undefined,
         missingRequirement: required ? { unit: required, files } : undefined,
         program: /path=(\/\S+)/.exec(read("ExecStart"))?.[1],
+        programMode: read("ProgramMode") || undefined,
         startedAtSeconds: parseTimestamp(read("ExecMainStartTimestamp")),
         exitStatus: Number(read("ExecMainStatus")) || undefined,
       }),

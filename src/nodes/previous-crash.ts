@@ -1,0 +1,50 @@
+// Recognises a pod between two crashes. It runs and may even be ready, so only its previous container shows the fault.
+
+import { isRoutineLine } from "../core/last-error";
+import type { ContainerObservation } from "./container-observation";
+import { containersOf, type ObservedNode, valueIn } from "./observation";
+
+/** A container that was stopped by a signal or a reboot did not choose its last log line. */
+const stoppedCodes: readonly number[] = [0, 137, 143];
+
+const restartsMin = 2;
+
+/** A component that crashes as leader has first waited for the old lease to expire. */
+const lifetimeSecondsMax = 50;
+
+/** A container has overcome the fault once it has run this much longer than the previous one. */
+const marginSeconds = 10;
+
+/** Checks whether a container has failed with an error of its own. */
+export function hasOwnError({ state, reason, exitCode, message }: ContainerObservation): boolean {
+  if (message === undefined || state === "running" || reason === "Unknown") return false;
+  const isBeingCreated = state === "waiting" && reason !== "CrashLoopBackOff";
+  if (!isBeingCreated && exitCode !== undefined && stoppedCodes.includes(exitCode)) return false;
+  return !isRoutineLine(message) && !isAboutOthers(message);
+}
+
+/** Checks whether an error only says that another component did not answer. */
+export function isAboutOthers(text: string): boolean {
+  return /connection refused|i\/o timeout|deadline exceeded|no route to host|TLS handshake|EOF|leader ?election lost|lost lease|etcdserver: (request timed out|no leader)|\b503\b|unhealthy cluster/i.test(
+    text,
+  );
+}
+
+/** Returns the container that crashed before the running one, until the running one has outlived it. */
+export function findPreviousCrash(node: ObservedNode, pod: string): ContainerObservation | undefined {
+  const [newest, ...older] = containersOf(node, pod) ?? [];
+  const nowSeconds = valueIn(node.host)?.timeSeconds;
+  const { state, name, restartCount = 0, startedAtSeconds = 0 } = newest ?? {};
+  if (state !== "running" || restartCount < restartsMin || nowSeconds === undefined) return undefined;
+  // A new manifest starts the count again, so this container had the same one.
+  const previous = older.find((other) => other.name === name && other.restartCount === restartCount - 1);
+  if (previous?.finishedAtSeconds === undefined || !hasOwnError(previous)) return undefined;
+  const beganAtSeconds = previous.startedAtSeconds ?? previous.createdAtSeconds ?? 0;
+  const serverStartSeconds = containersOf(node, "kube-apiserver")?.[0]?.startedAtSeconds ?? 0;
+  // A client also fails, with errors of many kinds, while its API server is starting.
+  if (pod !== "etcd" && pod !== "kube-apiserver" && beganAtSeconds < serverStartSeconds + marginSeconds)
+    return undefined;
+  const lifetimeSeconds = previous.finishedAtSeconds - beganAtSeconds;
+  const upSeconds = Math.abs(nowSeconds - startedAtSeconds);
+  return lifetimeSeconds <= lifetimeSecondsMax && upSeconds < lifetimeSeconds + marginSeconds ? previous : undefined;
+}
