@@ -8,7 +8,7 @@ import * as path from "node:path";
 const [folder = "", real = "", ...args] = process.argv.slice(2);
 const { QUORATE_RUN_FOLDER: runFolder, PULUMI_DEBUG_PROVIDERS: standIn } = process.env;
 const callsFile = path.join(folder, "calls.ndjson");
-const eventLog = args.find((arg) => arg.startsWith("tcp://"));
+const eventLog = args.find((_, index) => args[index - 1] === "--event-log");
 const line = args.filter((arg) => arg !== eventLog).join(" ");
 const linesOf = (file: string) =>
   fs.existsSync(file) ? fs.readFileSync(file, "utf8").split("\n").filter(Boolean) : [];
@@ -70,15 +70,8 @@ function connect(Client, address: string) {
 
 async function main(): Promise<void> {
   const call = real === "" ? await replay() : record();
-  if (eventLog !== undefined) {
-    const { EventRequest } = require("@pulumi/pulumi/proto/events_pb");
-    const client = connect(require("@pulumi/pulumi/proto/events_grpc_pb").EventsClient, eventLog);
-    await new Promise((resolve) => {
-      const stream = client.streamEvents(resolve);
-      for (const event of call.events) stream.write(new EventRequest().setEvent(JSON.stringify(event)));
-      stream.end();
-    });
-  }
+  if (eventLog !== undefined)
+    fs.writeFileSync(eventLog, call.events.map((event) => `${JSON.stringify(event)}\n`).join(""));
   process.stdout.write(call.stdout);
   process.stderr.write(call.stderr);
   process.exitCode = call.status ?? 1;
