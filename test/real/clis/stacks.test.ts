@@ -23,7 +23,7 @@ describe("quorate on a stack that needs the Pulumi CLI", function () {
   const directory = findPulumi(process.env) ?? "";
   let site: OwnStack;
   before(function () {
-    if (directory === "") skip(this, "no pulumi on PATH, so no stack was run through the Automation API");
+    if (directory === "") skip(this, "no pulumi on PATH, so no stack was run through it");
   });
   beforeEach(() => {
     site = new OwnStack();
@@ -48,6 +48,19 @@ describe("quorate on a stack that needs the Pulumi CLI", function () {
     expect(await site.run(1, "preview --target mian")).to.contain("target mian not found");
     expect((await site.json(0, "refresh --yes")).changeSummary).to.have.property("same");
     expect(await site.run(0, "destroy --yes")).to.contain("from the state");
+  });
+
+  it("previews and runs every operation, and leaves the selected stack alone", async () => {
+    await site.run(0, "stack init prod");
+    await site.run(0, "stack init other");
+    const selected = await site.run(0, "stack ls");
+    site.program('new pulumi.StackReference("organization/site/other"); plane();');
+    await site.stopKubelet();
+    expect(await site.run(0, "up --yes --stack prod")).to.contain("repaired cp-0");
+    expect((await site.json(0, "refresh --yes --stack prod")).changeSummary).to.have.property("same");
+    expect(await site.run(0, "refresh --yes --stack prod")).not.to.contain("error");
+    expect(await site.run(0, "destroy --yes --stack prod")).to.contain("from the state");
+    expect(await site.run(0, "stack ls")).to.equal(selected);
   });
 
   it("finishes an update whose need for the CLI no preview shows, and applies nothing twice", async () => {
