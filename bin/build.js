@@ -9,7 +9,6 @@
 // dist/typescript.js         the loader for users' programs (see src/engine)
 // dist/deferred-modules.js   lazy module loading, so that programs start faster
 // dist/late-optimizer.js     V8 settings that reduce CPU time
-// dist/code-cache.js         a bytecode cache for the packages that programs load
 // dist/private-cache.js      the cache directory
 // dist/provider/             the plugin as a directory, for Pulumi.yaml
 // dist/*.v8                  V8 code caches for the CLI and the plugin
@@ -133,7 +132,7 @@ async function build(forPackage = false) {
   fs.rmSync(stamp, { force: true });
   for (const { path: file, contents: text } of [...outputFiles, ...library.outputFiles])
     write(path.relative(dist, file), text);
-  for (const name of ["code-cache.js", "deferred-modules.js", "late-optimizer.js", "private-cache.js", "typescript.js"])
+  for (const name of ["deferred-modules.js", "late-optimizer.js", "private-cache.js", "typescript.js"])
     write(name, fs.readFileSync(path.join(root, "src/engine", name)));
   write("templates.json", templates);
   // The package's types include the Pod type of @pulumi/kubernetes, so that package's license is listed too.

@@ -3,6 +3,7 @@
 
 const { createHash } = require("node:crypto");
 const fs = require("node:fs");
+const Module = require("node:module");
 const os = require("node:os");
 const path = require("node:path");
 const v8 = require("node:v8");
@@ -30,6 +31,15 @@ function bytecodeOf(file, source) {
   // contains the file name for stack traces.
   const key = digest(`${process.version} ${v8.cachedDataVersionTag()}\n${file}\n`, source);
   return { data: bytecode.read(key), save: (script) => bytecode.write(key, script.createCachedData()) };
+}
+
+/** Turns on Node's own bytecode cache for modules, which exists from Node.js 22.8. Its default directory would be in the shared /tmp. */
+function enableCompileCache() {
+  if (Module.enableCompileCache === undefined) return;
+  const directory = attempt(() => createCacheDirectory("modules"));
+  if (directory === undefined) return;
+  attempt(() => prune(directory));
+  Module.enableCompileCache(directory);
 }
 
 /** Returns the SHA-256 of the concatenated parts, in hex. */
@@ -124,8 +134,8 @@ function prune(directory) {
   for (const name of fs.readdirSync(directory)) {
     const file = path.join(directory, name);
     const status = fs.lstatSync(file, { throwIfNoEntry: false });
-    if (status !== undefined && status.mtimeMs < oldest) fs.rmSync(file, { force: true });
+    if (status !== undefined && status.mtimeMs < oldest) fs.rmSync(file, { recursive: true, force: true });
   }
 }
 
-module.exports = { attempt, bytecodeOf, digest, openCache };
+module.exports = { attempt, bytecodeOf, digest, enableCompileCache, openCache };

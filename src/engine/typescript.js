@@ -5,13 +5,13 @@
 // directory is not private or cannot be created, every file is compiled in memory on each start.
 
 require("./late-optimizer.js");
-require("./code-cache.js");
 const fs = require("node:fs");
 const Module = require("node:module");
 const path = require("node:path");
 const sourceMapSupport = require("source-map-support");
-const { attempt, digest, openCache } = require("./private-cache.js");
+const { attempt, digest, enableCompileCache, openCache } = require("./private-cache.js");
 
+enableCompileCache();
 const cache = openCache("typescript");
 
 // Make preload paths absolute, because a program may fork from a different working directory.

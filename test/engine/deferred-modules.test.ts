@@ -9,8 +9,7 @@ const root = resolve(__dirname, "../..");
 /** Runs a script with the hook preloaded, like a program, and parses its output as JSON. */
 function run(script: string): unknown {
   const hook = resolve(root, "src/engine/deferred-modules.js");
-  const cache = resolve(root, "src/engine/code-cache.js");
-  const end = spawnSync(process.execPath, ["--require", cache, "--require", hook, "--eval", script], {
+  const end = spawnSync(process.execPath, ["--require", hook, "--eval", script], {
     cwd: root,
     encoding: "utf8",
   });

@@ -49,6 +49,16 @@ describe("TypeScript programs", function () {
     expect(run(hello).stdout).to.equal("from the cache\n");
   });
 
+  it("keep Node's compile cache in a private directory, and have none without one", function () {
+    if (!("enableCompileCache" in require("node:module"))) skip(this, "this Node.js has no compile cache");
+    const program = 'console.log(String(require("node:module").getCompileCacheDir()));';
+    const modules = path.join(fs.realpathSync(cache), "quorate", "modules");
+    expect(run(program).stdout).to.contain(modules);
+    expect(fs.statSync(modules).mode & 0o777).to.equal(0o700);
+    fs.chmodSync(cache, 0o777);
+    expect(run(program).stdout).to.equal("undefined\n");
+  });
+
   it("are recompiled when they have changed", () => {
     run(hello);
     expect(run(hello.replace("the program", "another one")).stdout).to.equal("by another one\n");
