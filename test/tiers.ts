@@ -67,6 +67,7 @@ export const longFiles: readonly string[] = [
   "scenarios/kubelet-keeps-etcd.test.ts",
   "stack/resource-options.test.ts",
   "resources/input-types.test.ts",
+  "compat/types.test.ts",
   "bin/compiled.test.ts",
   "cli/init-deployment.test.ts",
   "control-plane/converge/members.test.ts",

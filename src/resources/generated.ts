@@ -91,8 +91,8 @@ export interface ControlPlaneOutputs {
   readonly repairsOnly: pulumi.Output<boolean | undefined>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept: pulumi.Output<readonly string[] | undefined>;
-  /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
-  readonly allowRollback: pulumi.Output<readonly pulumi.Unwrap<RollbackArgs>[] | undefined>;
+  /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. An entry with `file` has no `pod`. */
+  readonly allowRollback: pulumi.Output<readonly (pulumi.Unwrap<RollbackArgs> & { readonly pod: string })[] | undefined>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
   readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** Rehearse the plan in the simulator before running it. The rehearsal copies the observed nodes, interrupts the plan after each effect and injects one more fault. If a scenario fails, nothing is changed. If the simulator cannot reproduce the nodes, etcd is not changed. Default: false. */
@@ -185,8 +185,8 @@ export interface StaticPodOutputs {
   readonly pod: pulumi.Output<pulumi.Unwrap<Pod>>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept: pulumi.Output<readonly string[] | undefined>;
-  /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
-  readonly allowRollback: pulumi.Output<readonly pulumi.Unwrap<RollbackArgs>[] | undefined>;
+  /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. An entry with `file` has no `pod`. */
+  readonly allowRollback: pulumi.Output<readonly (pulumi.Unwrap<RollbackArgs> & { readonly pod: string })[] | undefined>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
   readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** user:group of the manifests. Default: "root:root". */
@@ -550,7 +550,11 @@ export class BoshResurrection extends resourceClass<BoshResurrectionArgs, BoshRe
   "configs",
   "deployments",
   "configNames",
-]) {}
+]) {
+  constructor(name: string, args: BoshResurrectionArgs = {}, options?: pulumi.CustomResourceOptions) {
+    super(name, args, options);
+  }
+}
 
 /** The inputs of a BoshResurrection. */
 export interface BoshResurrectionArgs {
@@ -625,8 +629,8 @@ export interface FoundationOutputs {
   readonly deployment: pulumi.Output<string>;
   /** Read omitted settings from the director instead of using their defaults. A rule whose setting stays unknown is reported as not checked. Default: false. */
   readonly discover: pulumi.Output<boolean | undefined>;
-  /** Names of the availability zones. Required unless `discover` is set. */
-  readonly zones: pulumi.Output<readonly string[] | undefined>;
+  /** Names of the availability zones. Required unless `discover` is set. The output is unset if the input is. */
+  readonly zones: pulumi.Output<readonly string[]>;
   /** Whether a redundant external load balancer is in front of the routers. Default: false. */
   readonly hasExternalLoadBalancer: pulumi.Output<boolean>;
   /** Which blobstore is used. Default: {"kind":"internal"}. */
@@ -1004,6 +1008,10 @@ export interface EtcdArgs {
   readonly acceptCluster?: pulumi.Input<string>;
   /** Accepts the loss of data above this revision. Set it after a manual restore, or to restore from a source that is not the newest. Applies only to the next `up`. */
   readonly acceptRevision?: pulumi.Input<number>;
+  /** @deprecated Leave it out. */
+  readonly strayMembers?: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** @deprecated Leave it out. */
+  readonly alarms?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
 
 /** etcd as a monit process, as on PKS. */
@@ -1055,6 +1063,8 @@ export interface EtcdMemberArgs {
   readonly client?: pulumi.Input<EtcdClientArgs>;
   /** This node's certificate files. Overrides the cluster's `certificates`. */
   readonly certificates?: pulumi.Input<readonly pulumi.Input<EtcdCertificateArgs>[]>;
+  /** @deprecated Leave it out. */
+  readonly state?: pulumi.Input<"voting">;
 }
 
 /** How to query etcd on a node. */

@@ -6,6 +6,7 @@ import * as path from "node:path";
 import { packageVersion } from "../../src/core/package-root";
 import { originalDirectory, releases, releasesDirectory, repository } from "./site";
 import { unreleasedFile } from "./snapshot";
+import { deriveStatements, readStatements } from "./typed-program";
 import { writeBackups } from "./write-backups";
 import { writeSite } from "./write-site";
 
@@ -29,6 +30,14 @@ function writeSurface(file: string): void {
   fs.writeFileSync(unreleasedFile, "");
 }
 
+/** Writes the statements of today's types that no earlier release has. */
+function writeTypes(file: string): void {
+  const earlier = releases.slice(0, -1).map((release) => path.join(releasesDirectory, release, "types.txt"));
+  const known = new Set(earlier.flatMap(readStatements));
+  const added = deriveStatements(path.join(repository, "stacks/library.ts")).filter((line) => !known.has(line));
+  fs.writeFileSync(file, added.map((line) => `${line}\n`).join(""));
+}
+
 async function writeRelease(name: string): Promise<void> {
   if (releases.at(-1) !== name) throw new Error(`add "${name}" to the releases in test/compat/site.ts first`);
   if (spawnSync("git", ["rev-parse", "--quiet", "--verify", `refs/tags/v${name}`], { cwd: repository }).status === 0)
@@ -48,6 +57,7 @@ async function writeRelease(name: string): Promise<void> {
     fs.rmSync(originalDirectory, { recursive: true });
   }
   writeSurface(path.join(target, "surface.txt"));
+  writeTypes(path.join(target, "types.txt"));
   console.log(`Wrote ${path.relative(repository, target)}.`);
 }
 

@@ -27,7 +27,7 @@ describe("the types of inputs", () => {
       ...new Set(lines),
       'new quorate.BoshResurrection("r", { enabled: output("wrong" as const) });',
     ];
-    const errors = compileErrorsOf(new Map([["src/program.ts", program.join("\n")]]));
+    const errors = compileErrorsOf(new Map([["src/program.ts", program.join("\n")]])).map(({ message }) => message);
     expect(errors, errors.join("\n").slice(0, 3000)).to.have.length(1);
     expect(errors[0]).to.contain('"wrong"');
   });

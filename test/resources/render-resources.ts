@@ -10,6 +10,24 @@ import {
   typeName,
 } from "../provider/declared-json";
 
+/**
+ * The outputs that keep the type of an earlier release, whose programs read them without a check. The input has become optional since.
+ * test/compat/types.test.ts finds such outputs.
+ */
+const releasedOutputs: Readonly<Record<string, { readonly type: string; readonly note: string }>> = {
+  zones: { type: "readonly string[]", note: "The output is unset if the input is." },
+  allowRollback: {
+    type: "readonly (pulumi.Unwrap<RollbackArgs> & { readonly pod: string })[] | undefined",
+    note: "An entry with `file` has no `pod`.",
+  },
+};
+
+/** The fields that only a preview sets, but that the first release had in its types. */
+const releasedFields: Readonly<Record<string, readonly string[]>> = {
+  EtcdArgs: ["strayMembers", "alarms"],
+  EtcdMemberArgs: ["state"],
+};
+
 /** Returns the text of the generated module. */
 export function renderResources(): string {
   const { resources, types } = declared;
@@ -27,9 +45,12 @@ export function renderResources(): string {
     ...resources.flatMap(({ name, description, inputs, outputs }) => {
       const rows = [...outputRows(inputs, unwrappedType), ...outputRows(outputs, plainType)];
       const names = [...propertiesOf(inputs), ...propertiesOf(outputs)].map(([property]) => `  "${property}",\n`);
+      const parameters = `name: string, args: ${name}Args = {}, options?: pulumi.CustomResourceOptions`;
+      const needsArgs = (inputs.required ?? []).length > 0;
+      const body = needsArgs ? "" : `\n  constructor(${parameters}) {\n    super(name, args, options);\n  }\n`;
       return [
         `/** ${description} */`,
-        `export class ${name} extends resourceClass<${name}Args, ${name}Outputs>("${name}", [\n${names.join("")}]) {}\n`,
+        `export class ${name} extends resourceClass<${name}Args, ${name}Outputs>("${name}", [\n${names.join("")}]) {${body}}\n`,
         renderInterface(`${name}Args`, `The inputs of a ${name}.`, inputs, asInput),
         `/** The outputs of a ${name}: its inputs and its observed state. */`,
         `export interface ${name}Outputs {\n${rows.join("")}}\n`,
@@ -56,12 +77,19 @@ function renderInterface(name: string, doc: string, schema: JsonSchema, typeOf: 
     const optional = schema.required?.includes(property) === true ? "" : "?";
     return `${docOf(value)}  readonly ${property}${optional}: ${typeOf(value)};\n`;
   });
+  for (const field of releasedFields[name] ?? [])
+    rows.push(
+      `  /** @deprecated Leave it out. */\n  readonly ${field}?: pulumi.Input<${inputType(schema.properties?.[field] ?? {})}>;\n`,
+    );
   return `/** ${doc} */\nexport interface ${name} {\n${rows.join("")}}\n`;
 }
 
 function outputRows(schema: JsonSchema, typeOf: TypeOf): readonly string[] {
   const always = alwaysSet(schema);
   return propertiesOf(schema).map(([property, value]) => {
+    const released = releasedOutputs[property];
+    if (released !== undefined)
+      return `  /** ${describeProperty(value)} ${released.note} */\n  readonly ${property}: pulumi.Output<${released.type}>;\n`;
     const optional = always.includes(property) ? "" : " | undefined";
     return `${docOf(value)}  readonly ${property}: pulumi.Output<${typeOf(value)}${optional}>;\n`;
   });
