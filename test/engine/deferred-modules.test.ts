@@ -130,7 +130,7 @@ describe("lazily loaded modules", () => {
     const script = `new (require("node:worker_threads").Worker)(
         'const { automation } = require("@pulumi/pulumi"); const { isProxy } = require("node:util").types;' +
         'require("node:worker_threads").parentPort.postMessage(isProxy(automation))', { eval: true })
-      .once("message", (isProxy) => console.log(JSON.stringify([isProxy, process.execArgv[2]])));`;
+      .once("message", (isProxy) => console.log(JSON.stringify([isProxy, process.execArgv[0]])));`;
     expect(run(script)).to.deep.equal([false, "--eval"]);
   });
 });
