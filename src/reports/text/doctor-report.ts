@@ -8,6 +8,7 @@ import { actionOfParts, notesOf } from "./html/parts";
 export function reportOfDoctor({
   about,
   verdict,
+  service,
   nodes,
   skipped = [],
   findings,
@@ -19,7 +20,7 @@ export function reportOfDoctor({
   return {
     origin: "doctor",
     title: about,
-    summary: verdict,
+    summary: service === undefined ? verdict : `${service.summary} ${verdict}`,
     isGood: exitCode === 0 && faults.length === 0 && nodes.every(({ health }) => health === "up"),
     facts: [],
     author: undefined,
