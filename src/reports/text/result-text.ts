@@ -214,8 +214,7 @@ export function renderPlanned(plan: readonly PlannedStep[], screen: Screen = {})
       ? []
       : wrapped(" ".repeat(width + 6), first.command, { ...screen, width: undefined }, "dim")),
   ]);
-  const waits = shown.length < plan.length ? ` (${countText(plan.length - shown.length, "wait")} not shown)` : "";
-  return titled(`Plan, ${countText(plan.length, "step")}${waits}`, lines);
+  return titled(`Plan, ${countText(plan.length, "step")}`, lines);
 }
 
 /** The title of a BOSH step ends with its reason. */
