@@ -79,7 +79,7 @@ function judge(node: ObservedNode, { path, madeAtSeconds, dataCreatedAtSeconds }
     code: "certificates-ca-replaced",
     path,
     evidence: `${path} dates from ${toMinute(madeAtSeconds)} UTC, the data from ${toMinute(dataCreatedAtSeconds)} UTC${lockedOut}`,
-    nextStep: advice`unless the CA was replaced on purpose, copy ca.*, sa.*, front-proxy-ca.* and etcd/ca.* back from the old certificate directory (\`find / -xdev -name sa.key\`); in either case, then run ${quorate("init")}, which records the CAs, and ${quorate("up")}, which renews the certificates that do not match them`,
+    nextStep: advice`unless the CA was replaced on purpose, copy ca.*, sa.*, front-proxy-ca.* and etcd/ca.* back from the old certificate directory (\`find / -xdev -name sa.key\`), run \`kubeadm certs renew all\`, and run ${quorate("doctor")} again for the remaining steps; otherwise give the new CA to the workers and users`,
   };
   return [(isFault ? fault : note)(newCaKind, node.node, cause, details)];
 }

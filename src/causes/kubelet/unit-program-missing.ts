@@ -39,6 +39,7 @@ export const unitProgramMissing: Cause = {
       return [
         {
           about,
+          path: lacksMode ? program : undefined,
           cause: `${name} cannot start because ${program} cannot be executed: ${reason}`,
           evidence: found?.line,
           nextStep: `${repair}; then run \`systemctl daemon-reload && systemctl restart ${name}\``,
