@@ -92,7 +92,7 @@ export const controlPlaneReasons = {
   "file-not-loadable": {
     meaning: "A file is not changed, because its reader cannot be restarted safely.",
     cause:
-      "The reader has lost a program or a key, its name is misspelled, or it is etcd and the stack does not declare etcd. Or the file would give etcd too small a quota, or another directory, name or URL than the declared one. Or an edit's effect on these cannot be worked out.",
+      "The reader has lost a program or a key, its name is misspelled, or it is etcd and the stack does not declare etcd. Or the file would give etcd too small a quota, or another directory, name or URL than the declared one. Or an edit's effect on these cannot be worked out. Or a hosts entry would give the node an address that it does not have.",
     act: "Fix the problem in the message. Then run `quorate up`.",
     avoid: "Do not restart the reader or reboot the node before that. The reader may not start again.",
   },

@@ -243,7 +243,13 @@ function needsEtcdRepair(symptoms: readonly Finding[], findings: readonly Findin
   );
   return (
     hasMemberFault &&
-    findings.some((finding) => isFault(finding) && finding.about === "etcd" && finding.path === undefined)
+    findings.some(
+      (finding) =>
+        isFault(finding) &&
+        finding.about === "etcd" &&
+        finding.path === undefined &&
+        finding.code !== "address-missing",
+    )
   );
 }
 

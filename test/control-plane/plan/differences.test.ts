@@ -90,6 +90,17 @@ describe("the differences from the declaration", function () {
     expect(textOf(site, hosts)).to.contain("192.0.2.9");
   });
 
+  it("does not point a moved node's name at its former address [guard: write-lost-address]", async () => {
+    const site = await siteWithFiles();
+    const { address } = site.world.nodes[node];
+    site.controlPlane.nodes[node].files[hosts] = { kind: "shared", entries: { [node]: [address] } };
+    site.inject({ kind: "file-written", node, path: hosts, text: `10.0.0.77 ${node}\n` });
+    site.inject({ kind: "address-changed", node, address: "10.0.0.77" });
+    const { plan } = await site.up();
+    expect(textOf(site, hosts)).to.equal(`10.0.0.77 ${node}\n`);
+    expect(plan.blockers.map(({ nextStep }) => String(nextStep)).join()).to.contain(`readdress ${node}=10.0.0.77`);
+  });
+
   it("reverts a change that its working peers do not have", async () => {
     const site = await siteWithFiles(3);
     site.inject(change(runtimeConfiguration, "/var/lib/containerd", "/data/containerd"), restart("containerd"));

@@ -28,6 +28,7 @@ import {
 } from "./components";
 import { awaitsRestore } from "./during-restore";
 import { noteNewerFiles } from "./loaded";
+import { refuseLostAddress } from "./lost-address";
 import { awaitsApiServers } from "./manifests";
 import { changesOfMember, comingQuota, refuseMemberSettings } from "./member-settings";
 import { forecastChanges, type NodeFileSteps, planNodeFiles } from "./node-plan";
@@ -170,6 +171,7 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
       (changesOfMember(at, [change]).length > 0 ? harm : undefined) ??
       refuseUnloadable(at, change, isRepaired) ??
       refuseWithoutKeys(at, change, faulty) ??
+      refuseLostAddress(at, change.path) ??
       refuseMemberEntry(at, change.path, facts) ??
       refuseIgnored(at, change, ignored);
     if (refusal !== undefined) blockers.push(refusal);
