@@ -169,7 +169,7 @@ export const controlPlaneReasons = {
     meaning:
       "The declaration would add a host that has left etcd to a manifest, a file or a certificate that works without it.",
     cause: "Another tool, such as kubespray, has replaced or removed a control-plane host since the capture.",
-    act: "Run `quorate capture --update`. If the stack still lists the old hosts, run `quorate capture --force` with the current ones.",
+    act: "Run `quorate capture --update`. If the stack still lists the old hosts, name the current ones with `--inventory` or `--node`.",
   },
   "certificates-ca-replaced": {
     meaning:

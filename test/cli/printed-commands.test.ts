@@ -79,6 +79,7 @@ const typed: readonly Typed[] = [
   { printed: "config rm …", by: "config set token plain" },
   { printed: "config set --secret quorate:clientSecret < secret.txt", input: "hunter2" },
   { printed: "config set --secret …", by: "config set quorate:sudoPassword plain", input: "hunter2" },
+  { printed: "config set --secret quorate:backupKey", input: "hunter2" },
   { printed: "config set --secret quorate:sudoPassword", input: "hunter2" },
   { printed: "config set --secret quorate:etcdPassword", input: "hunter2" },
   {

@@ -45,6 +45,7 @@ function keptNames({ hasQuorum, brokenEtcd, renamed }: Situation, { names }: Der
   return new Map(hosts.map((host) => [host, names.before.get(host) ?? host]));
 }
 
+// guard: stock-recovery-harms
 export function findRoleHarms(situation: Situation, derived: DerivedInventory): readonly Violation[] {
   const { isStacked, hasQuorum, brokenEtcd, etcdHosts, request, tree } = situation;
   const harms: string[] = [];
@@ -69,7 +70,6 @@ export function findRoleHarms(situation: Situation, derived: DerivedInventory): 
     harms.push("the role deletes the survivor's data, and then restores it with a command that etcd 3.6 does not have");
   if (hasQuorum && minor !== undefined && minor >= 5 !== tree.minor >= 18)
     harms.push(`this release misreads the output of etcdctl 3.${minor}, and would restore over a cluster with quorum`);
-  // guard: stock-recovery-harms
   return harms.map((message) => ({ code: "stock-recovery-harms", message, smallestChange: "remove --broken-groups" }));
 }
 
