@@ -46,7 +46,8 @@ async function readLive(context: RunContext, old: ResourceState, isDiffShown: bo
     modified: isChanged ? new Date().toISOString() : old.modified,
   };
   // The diff of a refresh is only displayed. Skip the diff call to quorate's own plugin if there is nothing to display.
-  if (!(isChanged && isDiffShown) && provider.isOurs === true) return { state, diff: noDiff };
+  const mayDiffer = isChanged || outcome.unhealthy !== undefined;
+  if (!(mayDiffer && isDiffShown) && provider.isOurs === true) return { state, diff: noDiff };
   return { state, diff: invert(await diffResource(context, state, old)) };
 }
 

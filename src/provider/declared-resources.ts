@@ -55,13 +55,22 @@ const lastApplied = lastAppliedSchema
     "What up last applied, by node and by pod or file: image versions, and digests that tell an edit from a change on the node.",
   );
 
+/** Adds the output that every resource has. */
+function outputsOf<Shape extends z.ZodRawShape>(shape: Shape) {
+  const problems = z
+    .array(z.string())
+    .optional()
+    .describe("Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy.");
+  return z.strictObject({ ...shape, problems });
+}
+
 /** Keyed by the part of the type token after `quorate:index:`. */
 export const declaredResources = {
   ControlPlane: {
     description:
       "A control plane: its nodes, static pods and services. Preview shows what broke on the live nodes; up restores it, one step at a time.",
     inputs: controlPlaneSchema,
-    outputs: z.strictObject({
+    outputs: outputsOf({
       status: statusOfNodes,
       lastApplied,
       finishedHandovers: z
@@ -114,18 +123,18 @@ export const declaredResources = {
   StaticPod: {
     description: "One static pod on one node, outside a declared control plane, such as kube-vip or haproxy.",
     inputs: staticPodSchema,
-    outputs: z.strictObject({ status: statusOfNodes, lastApplied }),
+    outputs: outputsOf({ status: statusOfNodes, lastApplied }),
   },
   NodeService: {
     description: "One systemd unit or monit process on one node, outside a declared control plane.",
     inputs: nodeServiceSchema,
-    outputs: z.strictObject({ status: statusOfNodes }),
+    outputs: outputsOf({ status: statusOfNodes }),
   },
   ControlPlaneBackup: {
     description:
       "Routine backups: an etcd snapshot and the certificates and keys of every node. Preview shows when the newest verified backup is too old; up takes a backup, verifies it, and removes the oldest backups beyond `keep`.",
     inputs: backupSchema,
-    outputs: z.strictObject({
+    outputs: outputsOf({
       newest: newestBackup.optional().describe("The newest verified backup. Unset if there is none."),
     }),
   },
@@ -133,7 +142,7 @@ export const declaredResources = {
     description:
       "The recovery inventory of a kubespray site, with its variables, preparation playbook, command and proof. Preview shows which rules the inventory meets or why it cannot be written, and reports when the files on disk no longer meet the rules.",
     inputs: recoveryInventorySchema,
-    outputs: z.strictObject({
+    outputs: outputsOf({
       folder: z.string().describe("The absolute path of the directory that contains the files."),
       firstProgramFolder: z
         .string()
@@ -155,7 +164,7 @@ export const declaredResources = {
     description:
       "A BOSH deployment in which every instance must run unless an operator stopped it. Preview shows the problems of each instance; up repairs them, least disruptive remedy first.",
     inputs: boshDeploymentSchema,
-    outputs: z.strictObject({
+    outputs: outputsOf({
       status: z.record(z.string(), z.string()).describe('The condition of each instance, by "group/uuid".'),
       repairs: z.array(z.string()).describe("The steps of the last repair, one line each."),
       putOff: z
@@ -174,13 +183,13 @@ export const declaredResources = {
     description:
       "The resurrector of a BOSH director: whether it is on, and its rules. A pause left over from an interrupted repair counts as drift.",
     inputs: boshResurrectionSchema,
-    outputs: z.strictObject({ configNames: z.array(z.string()).describe("The names of the declared configs.") }),
+    outputs: outputsOf({ configNames: z.array(z.string()).describe("The names of the declared configs.") }),
   },
   Foundation: {
     description:
       "The availability rules of a Cloud Foundry installation. Changes nothing; preview shows which rules are violated.",
     inputs: foundationInputsSchema,
-    outputs: z.strictObject({
+    outputs: outputsOf({
       findings: z.array(z.string()).describe("The violated rules, one message each, mandatory rules first."),
     }),
   },

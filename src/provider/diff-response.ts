@@ -2,6 +2,14 @@
 
 import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import type { PropertyChange } from "../core/property-diff";
+import { problemsOutput } from "./problems";
+
+/** Returns the difference of an unhealthy resource whose inputs are as declared: an update would remove the output `problems`. */
+export function problemsResponse(): wire.DiffResponse {
+  const response = diffResponse([], true).setDiffsList([problemsOutput]);
+  response.getDetaileddiffMap().set(problemsOutput, new wire.PropertyDiff().setKind(wire.PropertyDiff.Kind.DELETE));
+  return response;
+}
 
 export function diffResponse(changes: readonly PropertyChange[], needsUpdate = changes.length > 0): wire.DiffResponse {
   const { DIFF_SOME, DIFF_NONE } = wire.DiffResponse.DiffChanges;

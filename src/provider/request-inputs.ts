@@ -1,12 +1,17 @@
-// Validates the inputs in an engine's request.
+// Reads and validates the properties in an engine's request, and marks the secrets in the response.
 
+import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import type { CheckedInputs } from "../core/check-inputs";
 import { inputError } from "../core/errors";
 import type { JsonObject } from "../core/json";
-import type { PlainProperties } from "../runs/state/property-value";
+import { printable } from "../core/printable";
+import { markKnownSecrets } from "../runs/state/known-secrets";
+import { maskSecrets, type PlainProperties, unwrapProperties, wrapSecrets } from "../runs/state/property-value";
+import { objectOf } from "../wire/struct";
 import { hasOnlyRefreshedValues } from "./ignore-changes";
+import { withoutProblems } from "./problems";
 import { readProgramInputs } from "./program-inputs";
-import type { ResourceType } from "./resource";
+import type { ResourceState, ResourceType } from "./resource";
 import { withDefaults } from "./schema-defaults";
 
 /** Unknown values cannot be checked. The update checks again, when every value is known. */
@@ -32,4 +37,28 @@ export function declarationOf(type: ResourceType, inputs: JsonObject): JsonObjec
     problems: checked.problems,
     hint: `pass the resource's arguments to ${type.name}.get; existing infrastructure needs no import, because up adopts it`,
   });
+}
+
+export function propertiesOf(struct: Struct | undefined): JsonObject {
+  return markKnownSecrets(struct === undefined ? {} : objectOf(struct));
+}
+
+export function plainOf(struct: Struct | undefined): PlainProperties {
+  return unwrapProperties(propertiesOf(struct));
+}
+
+/** Returns the outputs in the state, without the result of an earlier read. */
+export function recordedOf(struct: Struct | undefined): PlainProperties {
+  return unwrapProperties(withoutProblems(propertiesOf(struct)));
+}
+
+export function withSecrets(state: ResourceState, known: PlainProperties): ResourceState {
+  return {
+    ...state,
+    inputs: wrapSecrets(state.inputs, known),
+    outputs: wrapSecrets(state.outputs, known),
+    // Mask the reasons too, because the engine stores them in its state. A reason may quote a container's last log lines, and these
+    // may include secrets from its command line.
+    reasons: state.reasons.map((reason) => printable(maskSecrets(reason, known))),
+  };
 }

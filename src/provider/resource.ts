@@ -14,6 +14,7 @@ import type { EtcdRestore } from "../etcd/declaration";
 import type { RestoreFiles } from "../etcd/restore-files";
 import type { RunRecorder } from "../runs/record/recorder";
 import type { DriftedPart } from "../runs/state/drifted-part";
+import { firstReasons } from "./problems";
 
 export type LogSeverity = "debug" | "info" | "warning" | "error";
 
@@ -97,7 +98,10 @@ export interface ResourceKind<Observed> {
   outputs(inputs: JsonObject, observed: Observed): JsonObject;
   /** Returns the expected outputs of an update. Default: the outputs of a read. */
   readonly expectedOutputs?: (inputs: JsonObject, observed: Observed) => JsonObject;
-  /** Returns why the resource is unhealthy, one message each. Default: no reasons; drift shows only as a difference. */
+  /**
+   * Returns why a read finds the resource unhealthy, one message each, causes first. They have no next step, because only the plan knows
+   * what `up` repairs. Default: no reasons; drift shows only as a difference.
+   */
   readonly reasons?: (observed: Observed) => readonly string[];
   /**
    * Makes the live system match the inputs, for both new and existing resources.
@@ -147,7 +151,7 @@ export function resourceType<Observed>(kind: ResourceKind<Observed>): ResourceTy
         await kind.logNotes(observed, context);
         const live = kind.liveInputs(inputs, observed);
         const outputs = kind.outputs(kind.hasLongInputs === true && !isNew(context) ? inputs : live, observed);
-        return { inputs: live, outputs, reasons: kind.reasons?.(observed) ?? [] };
+        return { inputs: live, outputs, reasons: firstReasons(kind.reasons?.(observed) ?? []) };
       } catch (error) {
         return { inputs, outputs: context.recorded, reasons: failureReasons(error) };
       }

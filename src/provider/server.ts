@@ -11,27 +11,21 @@ import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { systemClock } from "../adapters/system-clock";
 import { blockedError, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
-import { printable } from "../core/printable";
 import { type RequestedRun, runOf } from "../runs/record/recorder";
-import { markConfigSecrets, markKnownSecrets } from "../runs/state/known-secrets";
-import {
-  maskSecrets,
-  type PlainProperties,
-  unwrapProperties,
-  withRecordedDigests,
-  wrapSecrets,
-} from "../runs/state/property-value";
+import { markConfigSecrets } from "../runs/state/known-secrets";
+import { withRecordedDigests, wrapSecrets } from "../runs/state/property-value";
 import { maskSecretProperties } from "../runs/state/verbose-secrets";
 import { refuse, unary } from "../wire/grpc-handlers";
 import { takeDetailMethod } from "../wire/large-detail";
 import { nextRunMethod } from "../wire/next-run";
 import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
-import { objectOf, structOf } from "../wire/struct";
-import { diffResponse } from "./diff-response";
+import { structOf } from "../wire/struct";
+import { diffResponse, problemsResponse } from "./diff-response";
 import type { EngineLog } from "./engine-log";
 import { requireIgnored, withoutIgnored } from "./ignore-changes";
 import { initFailedError, takeDetail } from "./init-failed";
-import { checkKnown, declarationOf } from "./request-inputs";
+import { problemsOutput, withProblems } from "./problems";
+import { checkKnown, declarationOf, plainOf, propertiesOf, recordedOf, withSecrets } from "./request-inputs";
 import type { ResourceContext, ResourceState, ResourceType } from "./resource";
 import { maskOf, nameOf, type ResourceCall, ResourceContexts, tokenOf, withHintFor } from "./resource-contexts";
 import { publishViews } from "./views";
@@ -154,9 +148,11 @@ class Provider {
     const changes = changesFrom(inputs.value);
     const { run, recordUpdate } = this.options;
     const mayLackRead = !this.refreshesByItself || (run === undefined && recordUpdate !== undefined);
-    if (changes.length > 0 || !mayLackRead || !this.contexts.isUnread(urn)) return diffResponse(changes);
+    if (changes.length > 0) return diffResponse(changes);
+    if (request.getOlds()?.getFieldsMap().has(problemsOutput) === true) return problemsResponse();
+    if (!mayLackRead || !this.contexts.isUnread(urn)) return diffResponse([]);
     // An older Pulumi CLI reads nothing by itself, nor does a newer one on its state. "No changes" would be a false all-clear.
-    const recorded = plainOf(request.getOlds());
+    const recorded = recordedOf(request.getOlds());
     const context = this.contexts.open({ urn, id: request.getId(), inputs, recorded, run, phase: "read" });
     const live = await type.read(inputs.value, context);
     await context.log("warning", ...live.reasons);
@@ -171,7 +167,7 @@ class Provider {
   }
 
   private async update(request: wire.UpdateRequest): Promise<wire.UpdateResponse> {
-    const recorded = plainOf(request.getOlds());
+    const recorded = recordedOf(request.getOlds());
     const old = { id: request.getId(), recorded, ignoreChanges: request.getIgnorechangesList() };
     return this.converge(request, new wire.UpdateResponse(), request.getNews(), old);
   }
@@ -186,16 +182,15 @@ class Provider {
   private async read(request: wire.ReadRequest): Promise<wire.ReadResponse> {
     const type = this.typeOf(request.getUrn());
     const inputs = plainOf(request.getInputs());
-    const outputs = plainOf(request.getProperties());
+    const outputs = recordedOf(request.getProperties());
     // True for a program's `get` or an import: there are no recorded outputs, and the inputs were never checked.
     const isForeign = Object.keys(outputs.value).every((name) => name in inputs.value);
     const call = { urn: request.getUrn(), id: request.getId(), inputs, run: this.options.run };
     const context = this.contexts.open({ ...call, phase: "read", recorded: isForeign ? undefined : outputs });
-    const state = withSecrets(await type.read(isForeign ? declarationOf(type, inputs.value) : inputs.value, context), {
-      ...inputs,
-      secretPaths: [...inputs.secretPaths, ...outputs.secretPaths],
-      secretTexts: [...inputs.secretTexts, ...outputs.secretTexts],
-    });
+    const live = await type.read(isForeign ? declarationOf(type, inputs.value) : inputs.value, context);
+    const secretPaths = [...inputs.secretPaths, ...outputs.secretPaths];
+    const secretTexts = [...inputs.secretTexts, ...outputs.secretTexts];
+    const state = withProblems(withSecrets(live, { ...inputs, secretPaths, secretTexts }));
     // A `get` or an import only reads, so an unhealthy resource is a warning, not an error.
     if (isForeign) await context.log("warning", ...state.reasons);
     else if (state.reasons.length > 0) throw initFailedError(request.getId(), state);
@@ -267,23 +262,4 @@ class Provider {
     if (type === undefined) throw unsupportedError(`quorate has no resource of type ${token}`);
     return type;
   }
-}
-
-function propertiesOf(struct: Struct | undefined) {
-  return markKnownSecrets(struct === undefined ? {} : objectOf(struct));
-}
-
-function plainOf(struct: Struct | undefined) {
-  return unwrapProperties(propertiesOf(struct));
-}
-
-function withSecrets(state: ResourceState, known: PlainProperties): ResourceState {
-  return {
-    ...state,
-    inputs: wrapSecrets(state.inputs, known),
-    outputs: wrapSecrets(state.outputs, known),
-    // Mask the reasons too, because the engine stores them in its state. A reason may quote a container's last log lines, and these
-    // may include secrets from its command line.
-    reasons: state.reasons.map((reason) => printable(maskSecrets(reason, known))),
-  };
 }

@@ -20,6 +20,7 @@ import { practiceClients } from "../bosh/simulated/practice-clients";
 import { breakFluentd, instanceOf, practiceDirector, startMs } from "../bosh/simulated/practice-director";
 import { expectWording } from "../wording";
 import { openPractice } from "./practice-provider";
+import { PulumiCalls } from "./pulumi-calls";
 
 const type = "BoshDeployment";
 const broken = `master/${pksBrokenMaster.id}`;
@@ -131,6 +132,16 @@ describe("the BoshDeployment resource", function () {
       expect(linesWith(/accepts nothing/)).to.be.empty;
     });
 
+    it("reports an instance that is down as a difference in every refresh", async () => {
+      const inputs = await declare();
+      const pulumi = new PulumiCalls(practice.provider, type, inputs);
+      await pulumi.up();
+      expect(await pulumi.refresh()).to.deep.equal({ paths: [], reasons: [] });
+      breakFluentd(director);
+      expect((await pulumi.refresh()).paths).not.to.be.empty;
+      expect((await pulumi.refresh()).paths).to.deep.equal(["problems"]);
+    });
+
     it("reports a failing process as an unhealthy resource, with a diff at the path of the process", async () => {
       const inputs = await declare();
       const outputs = await create(inputs);
@@ -193,7 +204,7 @@ describe("the BoshDeployment resource", function () {
         .to.contain(broken)
         .and.contain("ControlPlane that declares etcd");
       expectWording(outputs.putOff as readonly string[]);
-      const read = await practice.provider.read(type, inputs, outputs);
+      const read = await practice.failure(practice.provider.read(type, inputs, outputs));
       expect(await paths(read.inputs, inputs)).to.include(`troubles["${broken}"].fluentd`);
       expect(instanceOf(director, "master", pksBrokenMaster.id).vm?.cid).to.equal(cid);
       for (const process of peers) Object.assign(process, { state: "running", isStuck: false, hasJobDirectory: true });

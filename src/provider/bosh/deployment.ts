@@ -23,7 +23,7 @@ import { boshEventEntry, boshPlanEntry, boshSeenEntry } from "../../runs/record/
 import { repairOutcome } from "../../runs/record/outcome";
 import type { RunRecorder } from "../../runs/record/recorder";
 import { boshDeploymentSchema, parseBosh } from "../../runs/state/bosh-declaration";
-import { boshReasons, instanceParts, statusOf, troublesOf, withTroubledNames } from "../../runs/state/bosh-troubles";
+import { boshProblems, instanceParts, statusOf, troublesOf, withTroubledNames } from "../../runs/state/bosh-troubles";
 import { unknownSentinel } from "../../wire/signatures";
 import { ConsentLog } from "../consent-log";
 import { failureReasons, isNew, type ResourceContext, type ResourceType, resourceType } from "../resource";
@@ -90,7 +90,7 @@ export function boshDeploymentResource(openBosh: OpenBosh, masters = new Masters
       ...outputsOf(inputs, observed),
       ...(observed.plan.steps.length + observed.plan.putOff.length > 0 ? { repairs: unknownSentinel } : {}),
     }),
-    reasons: ({ plan }) => [...new Set(boshReasons(plan))],
+    reasons: ({ plan }) => boshProblems(plan),
 
     converge: (inputs, context) => repair(inputs, context),
   });

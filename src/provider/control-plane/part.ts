@@ -37,11 +37,10 @@ import { repairOutcome } from "../../runs/record/outcome";
 import { planSecrets, shownSecrets } from "../../runs/record/plan-secrets";
 import type { RunRecorder } from "../../runs/record/recorder";
 import {
-  adoptionReasons,
   controlPlaneOutputs,
   podNamesOf,
+  problemsOf,
   reasonsOf,
-  undeclaredCaReasons,
   unresolvedOf,
 } from "../../runs/state/control-plane-outputs";
 import { retireSnapshotsAfterRestore } from "../../runs/state/etcd-history";
@@ -200,11 +199,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     outputs: controlPlaneOutputs,
     expectedOutputs: (inputs, observed) =>
       controlPlaneOutputs(inputs, { ...observed, podNames: keptPodNames(observed.controlPlane, observed.podNames) }),
-    reasons: ({ controlPlane, plan }) => [
-      ...reasonsOf(plan),
-      ...undeclaredCaReasons(controlPlane, plan),
-      ...adoptionReasons(plan),
-    ],
+    reasons: ({ controlPlane, plan }) => problemsOf(controlPlane, plan),
 
     async converge(inputs, context) {
       cache.clear();

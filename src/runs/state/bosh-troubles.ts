@@ -66,6 +66,19 @@ export function boshReasons(plan: BoshPlan): readonly string[] {
   return [...plan.blockers.map(blockerSentence), ...boshUnresolved(plan).map(findingSentence)];
 }
 
+/** Returns the reasons of a refresh, without next steps. A cause stands for the instances that it explains. */
+export function boshProblems({ drifts, blockers, causes = [] }: BoshPlan): readonly string[] {
+  const found = causes.filter(({ explains }) => explains.some((diagnosed) => drifts.includes(diagnosed)));
+  const explained = new Set(found.flatMap(({ explains }) => explains));
+  return [
+    ...found.map(({ where, text }) => `${where}: ${text}`),
+    ...blockers.filter(({ reason }) => !found.some(({ code }) => code === reason)).map(({ message }) => message),
+    ...drifts
+      .filter((drift) => !explained.has(drift))
+      .map(({ instance, condition }) => `${instanceName(instance)}: ${describeCondition(condition)}`),
+  ];
+}
+
 /** Returns a finding for each instance that makes the deployment unhealthy. */
 export function boshUnresolved({ drifts, putOff, causes = [] }: BoshPlan): readonly Finding[] {
   // Reporting an instance that waits for etcd would fail this resource, and the ControlPlane that depends on it would never run.

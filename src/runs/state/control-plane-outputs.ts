@@ -5,6 +5,7 @@ import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { DeclaredPodNames } from "../../control-plane/inputs/live-inputs";
 import type { RecordedState } from "../../control-plane/plan/history";
 import { isUnrecordedAdoption } from "../../control-plane/plan/propose/adoption";
+import { driftFinding } from "../../control-plane/plan/report/drift-finding";
 import { renderDrift } from "../../control-plane/text/plan-text";
 import { type Finding, fault } from "../../core/finding";
 import { blockerSentence } from "../../core/finding-text";
@@ -56,24 +57,32 @@ export function podNamesOf(controlPlane: ControlPlaneDeclaration, outputs: JsonO
 
 /** Returns the reasons why the control plane is unhealthy, if any. Drift alone is not a reason: it is shown as a difference. */
 export function reasonsOf(plan: Plan): readonly string[] {
-  // No input shows that a backup's files are missing.
-  const unwritten = plan.steps.flatMap(({ kind, node }) =>
-    kind === "deliverPki" ? `${node} lacks files from the backup` : [],
-  );
   const ofDrifts = unhealthyDrifts(plan).map(({ reason }) => reason);
-  return [...new Set([...plan.blockers.map(blockerSentence), ...ofDrifts, ...unwritten])];
+  return [...new Set([...plan.blockers.map(blockerSentence), ...ofDrifts, ...unwrittenFiles(plan)])];
 }
 
-/** Without declared certificates, no input can show a replaced CA as a difference. A refresh must then report it as a reason. */
-export function undeclaredCaReasons({ certificates }: ControlPlaneDeclaration, { drifts }: Plan): readonly string[] {
-  return certificates === undefined
-    ? drifts.filter(({ kind }) => kind === "certificate").map((drift) => renderDrift(drift))
-    : [];
+/** Returns the reasons of a refresh, one line each and without next steps. The pods come last, because they are mostly symptoms. */
+export function problemsOf({ certificates }: ControlPlaneDeclaration, plan: Plan): readonly string[] {
+  const { drifts, blockers, accepted = [] } = plan;
+  // A stopped service is no difference once a refresh has recorded it. Without declared certificates, no input can show a replaced CA.
+  const isCause = ({ kind }: Drift): boolean =>
+    kind === "service-not-running" ||
+    (kind === "certificate" && certificates === undefined) ||
+    unhealthyKinds.includes(kind);
+  const pods = unhealthyDrifts({ drifts: drifts.filter((drift) => !isCause(drift)) });
+  return [
+    ...blockers.map(({ message }) => message),
+    ...drifts.filter(isCause).map((drift) => `${drift.node}: ${driftFinding(drift).cause}`),
+    ...pods.map(({ finding: { where, about } }) => `${where}: ${about} does not work`),
+    ...unwrittenFiles(plan),
+    // Only an update records an adoption.
+    ...accepted.filter(isUnrecordedAdoption).map(({ id }) => `the adoption ${id} is not recorded yet`),
+  ];
 }
 
-/** Only an update records an adoption, so a refresh must not report that everything is in sync. */
-export function adoptionReasons({ accepted = [] }: Plan): readonly string[] {
-  return accepted.filter(isUnrecordedAdoption).map(({ id }) => `the adoption ${id} is not recorded yet`);
+/** No input shows that a backup's files are missing. */
+function unwrittenFiles({ steps }: Plan): readonly string[] {
+  return steps.filter(({ kind }) => kind === "deliverPki").map(({ node }) => `${node} lacks files from the backup`);
 }
 
 /** Returns the same problems as `reasonsOf`, but as findings and without the blockers. For a pod, `cause` is its container's error. */
@@ -92,7 +101,7 @@ const unhealthyKinds: readonly Drift["kind"][] = [
   "etcd-alarm",
 ];
 
-function unhealthyDrifts({ drifts }: Plan): readonly { readonly reason: string; readonly finding: Finding }[] {
+function unhealthyDrifts({ drifts }: Pick<Plan, "drifts">): readonly { readonly reason: string; readonly finding: Finding }[] {
   return drifts.flatMap((drift) => {
     const { kind, node } = drift;
     if (drift.kind === "pod-not-running")
