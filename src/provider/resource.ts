@@ -33,6 +33,8 @@ export interface ResourceContext {
   readonly audience?: Audience;
   /** The paths of the resource option `ignoreChanges`. Set only in an update. */
   readonly ignoreChanges?: readonly string[] | undefined;
+  /** True if no all-clear follows from this call, because another one comes after it. */
+  readonly isInterim?: boolean;
   /** Shows each drifted part in its own row. Set only in a preview that the Pulumi CLI prints. */
   readonly showParts?: ((parts: readonly DriftedPart[]) => Promise<void>) | undefined;
   /** The value of `--probe-timeout`, which overrides the probe timeout in the declaration. */

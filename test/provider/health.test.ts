@@ -1,5 +1,6 @@
 import { expect } from "chai";
-import { etcdDeclaration, kubeadmDeclaration } from "../simulator/worlds";
+import { mapValues } from "../../src/core/json";
+import { etcdDeclaration, kubeadmDeclaration, misspeltScheduler } from "../simulator/worlds";
 import { expectWording } from "../wording";
 import { onAllNodes, openCluster, wiped } from "./pulumi-calls";
 
@@ -44,6 +45,46 @@ describe("the health of a control plane under Pulumi", () => {
       expectWording(reasons);
     });
   }
+
+  const declared = { "without etcd": bare, "with etcd": withEtcd };
+  for (const [outage, program, faults] of [
+    ["sa.key is deleted", "with etcd", onAllNodes({ kind: "file-removed", path: "/etc/kubernetes/pki/sa.key" })],
+    ["sa.key is deleted", "without etcd", onAllNodes({ kind: "file-removed", path: "/etc/kubernetes/pki/sa.key" })],
+    ["the certificates have expired", "with etcd", onAllNodes({ kind: "certificates-expired" })],
+    [
+      "an idle certificate has expired",
+      "with etcd",
+      [{ kind: "certificate-expired", node: "cp-1", path: "/etc/kubernetes/pki/front-proxy-client.crt" }],
+    ],
+    ["a clock is wrong", "with etcd", [{ kind: "clock-skewed", node: "cp-2", seconds: 3600 }]],
+    ["a running member has lost its data", "without etcd", [{ kind: "etcd-data-lost", node: "cp-2", state: "empty" }]],
+    ["the first member has started an empty cluster", "without etcd", wiped("cp-0")],
+  ] as const) {
+    it(`is never in sync if ${outage}, in a program ${program}`, async () => {
+      const { pulumi, inject } = await adopt(declared[program]);
+      await inject(...faults);
+      await pulumi.preview();
+      expectWording(pulumi.takeLog());
+      expect(await pulumi.up()).not.to.be.empty;
+      expect((await pulumi.refresh()).paths).to.deep.equal(["problems"]);
+    });
+  }
+
+  it("repairs what the program declares, and then fails for a fault that it does not cover", async () => {
+    const { pulumi, inject } = await adopt(withEtcd);
+    await inject(misspeltScheduler("cp-0"), { kind: "clock-skewed", node: "cp-2", seconds: 3600 });
+    expect((await pulumi.up()).join()).to.contain("(clock-off)");
+    expect(pulumi.outputs.status["cp-0"].pods["kube-scheduler"]).to.equal("running");
+  });
+
+  it("reports the fault of an undeclared scheduler, unless its node is ignored", async () => {
+    const nodes = mapValues(bare.nodes, (node) => ({ ...node, staticPods: {} }));
+    const { pulumi, inject } = await adopt({ ...bare, nodes });
+    await inject(misspeltScheduler("cp-0"));
+    expect((await pulumi.up()).join()).to.contain("kube-schedulerrrr");
+    pulumi.program = { ...pulumi.program, ignoreChanges: ['nodes["cp-0"]'] };
+    expect(await pulumi.up()).to.deep.equal([]);
+  });
 
   it("is no difference once the nodes are back", async () => {
     const { pulumi, inject } = await adopt(withEtcd);

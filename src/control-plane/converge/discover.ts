@@ -6,17 +6,18 @@ import { isEqualJson, type JsonValue, mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { installationSection, installedFilesSection } from "../../etcd/installation";
+import { isKubelet } from "../../nodes/declaration";
 import { diagnosticNames, diagnosticSectionName } from "../../nodes/diagnostics";
-import { type NodeObservation, observedNode } from "../../nodes/observation";
+import { type NodeObservation, observedNode, seen } from "../../nodes/observation";
 import { type NodeRoles, servicesOfRole } from "../../nodes/role";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { type ClientSearch, nextClient } from "../discover/client";
 import { type DiscoveredEtcd, discoverEtcd, guessEtcd, withEtcdDefaults } from "../discover/etcd";
-import { reportEventsCluster } from "../discover/events-cluster";
+import { eventsUnit, reportEventsCluster } from "../discover/events-cluster";
 import { apiServerUnitOf, findInstallations } from "../discover/installations";
 import type { KnownCluster } from "../discover/members";
 import { type ControlPlaneWithRoles, discoverRoles } from "../discover/roles";
-import { discoverServices, servicesToProbe } from "../discover/services";
+import { discoverInstalledServices, discoverServices, servicesToProbe } from "../discover/services";
 import type { ObserveOptions } from "../node-access";
 import { findOpenRecord, isCurrent, recordedMembers } from "../plan/restore/unfinished";
 import { isLeaderless } from "./api-checks";
@@ -32,13 +33,19 @@ export interface DiscoveredControlPlane {
   readonly events: readonly Finding[];
 }
 
+/** Observes every node of a declaration once. */
+export type ObserveNodes = (
+  controlPlane: ControlPlaneDeclaration,
+  wish?: ObserveOptions,
+) => Promise<readonly NodeObservation[]>;
+
 /** Each round can reveal more addresses to query. Two rounds are usually enough. */
 const roundsMax = 4;
 
-/** Discovers the control plane, including its services if `nodes` lists none. `observe` observes every node of a declaration once. */
+/** Discovers the control plane, including its services if `nodes` lists none. */
 export async function discoverControlPlane(
   nodes: ControlPlaneWithRoles,
-  observe: (controlPlane: ControlPlaneDeclaration, wish?: ObserveOptions) => Promise<readonly NodeObservation[]>,
+  observe: ObserveNodes,
   wish?: ObserveOptions,
   given?: KnownCluster,
 ): Promise<DiscoveredControlPlane> {
@@ -79,6 +86,31 @@ export async function discoverControlPlane(
       return { controlPlane: { ...bare, etcd: next }, observations: withClues(observations, first), etcd, events };
     asked = next;
   }
+}
+
+/** A stack without a kubelet may declare only etcd. `watched` then also has the control-plane services that the nodes run. */
+export async function observeInstalled(declared: ControlPlaneDeclaration, observe: ObserveNodes, wish: ObserveOptions) {
+  const hasKubelet = Object.values(declared.nodes).some(({ services }) => Object.keys(services).some(isKubelet));
+  const more = hasKubelet ? { [eventsUnit]: { manager: "systemd", state: "running" } as const } : servicesToProbe({});
+  // A monit process of the same name would hide etcd's unit from the check of the declared files.
+  const isUseful = ([name]: [string, unknown]): boolean => name !== "etcd" || declared.etcd?.runner.kind !== "systemd";
+  const probed = mapValues(declared.nodes, (node) => ({
+    ...node,
+    staticPods: {},
+    services: { ...Object.fromEntries(Object.entries(more).filter(isUseful)), ...node.services },
+  }));
+  const all = await observe({ ...declared, nodes: probed }, wish);
+  if (hasKubelet) return { watched: declared, observed: all };
+  const nodes = mapValues(declared.nodes, (node, name) => ({
+    ...node,
+    services: { ...discoverInstalledServices(all.filter((own) => own.node === name)), ...node.services },
+  }));
+  const observed = all.map((own) => {
+    const services = nodes[own.node]?.services;
+    if (own.kind !== "observed" || own.services.kind !== "seen" || services === undefined) return own;
+    return { ...own, services: seen(own.services.value.filter(({ name }) => name === eventsUnit || name in services)) };
+  });
+  return { watched: { ...declared, nodes }, observed };
 }
 
 /** Checks for a node whose search failed, or that may have the unit which the other nodes have revealed. */

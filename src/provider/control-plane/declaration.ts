@@ -6,16 +6,28 @@ import {
   overrideProbeTimeout,
 } from "../../control-plane/declaration";
 import { declaredOnly } from "../../control-plane/inputs/declared-inputs";
+import type { PlannerInput } from "../../control-plane/plan/planner";
 import { withRestore } from "../../control-plane/plan/restore/request";
 import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
 import { withAcceptedIds } from "../../core/consent/ids";
 import { type JsonObject, stringsAt } from "../../core/json";
 import type { EtcdRestore } from "../../etcd/declaration";
 import { recordedState } from "../../runs/state/etcd-history";
-import type { ResourceContext } from "../resource";
+import type { ResourceContext, ResourceKind } from "../resource";
+
+export interface ControlPlanePart extends Pick<ResourceKind<never>, "name" | "schema" | "diff" | "declaredInputs"> {
+  /** Converts the inputs to a control plane declaration, in the form that `controlPlaneSchema` accepts. */
+  toControlPlane(inputs: JsonObject): JsonObject;
+  /** The inverse of `toControlPlane`: returns the inputs, updated with the values of the declaration. */
+  fromControlPlane(inputs: JsonObject, controlPlane: JsonObject): JsonObject;
+  /** What the resource declares. Default: a complete control plane. */
+  readonly declares?: PlannerInput["declares"];
+  /** Returns the property path of a node's pod in the inputs. The path is used to check whether the pod contains secrets. */
+  podPath(node: string, pod: string): string;
+}
 
 export async function declarationOf(
-  part: { toControlPlane(inputs: JsonObject): JsonObject },
+  part: Pick<ControlPlanePart, "toControlPlane">,
   inputs: JsonObject,
   context: ResourceContext,
 ): Promise<ControlPlaneDeclaration> {

@@ -1,0 +1,112 @@
+// The last check before an all-clear. A plan only knows what the declaration covers, so the nodes are also examined as `doctor` does it.
+
+import { withCurrentLogs } from "../../causes/obstacles";
+import { advice, quorate, setKey } from "../../core/advice";
+import type { Finding } from "../../core/finding";
+import { isInconclusiveCode } from "../../core/inconclusive-codes";
+import { mapValues } from "../../core/json";
+import { apiCheckRequest } from "../../nodes/api/request";
+import { isKubelet } from "../../nodes/declaration";
+import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
+import { controlPlaneComponents } from "../../nodes/pod";
+import type { Plan } from "../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../declaration";
+import { rolesOf } from "../discover/roles";
+import { diagnoseNodes, withPlanAdvice } from "../doctor/diagnose";
+import { findFileFaults } from "../doctor/file-findings";
+import { podsOn } from "../doctor/live-plan";
+import type { DeclaredPodNames } from "../inputs/live-inputs";
+import { skippingHash } from "../node-access";
+import type { History } from "../plan/history";
+import { IgnoredParts } from "../plan/scope/ignored-parts";
+import { withSetAsideNodes } from "../plan/scope/set-aside";
+import { discoverControlPlane, type ObserveNodes, observeInstalled } from "./discover";
+
+/** A run's last plan, and what it was made from. */
+export interface LastPlan {
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly podNames: DeclaredPodNames;
+  readonly observations: readonly NodeObservation[];
+  readonly history: History;
+  readonly plan: Plan;
+  /** True if the run has changed a node. Default: false. */
+  readonly hasChanged?: boolean;
+}
+
+const coreComponents = ["host", "runtime", "kubelet", "etcd", "quorum", "api", ...controlPlaneComponents];
+
+/**
+ * Returns the faults that `doctor` finds although the plan shows none. No step repairs them. The fault of an undeclared add-on is only a
+ * note: another resource may declare it, and be waiting for this one.
+ */
+export async function findUnplannedFaults(last: LastPlan, observe: ObserveNodes): Promise<readonly Finding[]> {
+  if (!isDue(last)) return [];
+  const isAddOn = ({ where, about = "host" }: Finding): boolean =>
+    !coreComponents.includes(about) && last.podNames[where]?.includes(about) !== true;
+  return (await examine(last, observe))
+    .filter(({ severity, code }) => severity === "fault" && !isInconclusiveCode(code))
+    .filter((finding) => !isIntended(finding, last))
+    .map((finding) => (isAddOn(finding) ? { ...finding, severity: "note" } : finding));
+}
+
+function isDue({ controlPlane, observations, plan, hasChanged = false }: LastPlan): boolean {
+  if (plan.drifts.length + plan.blockers.length + plan.problems.length > 0) return false;
+  const nodes = observations.filter((node) => node.kind === "observed");
+  // Without an API server, the steps of an etcd repair have just checked the members, their disks and their certificates.
+  if (hasChanged && controlPlane.etcd !== undefined) return nodes.some((node) => apiCheckRequest(node) !== undefined);
+  const isOfControlPlane = (node: ObservedNode): boolean =>
+    valueIn(node.etcdData)?.state === "present" ||
+    Object.keys(podsOn(node.node, nodes)).some((pod) => coreComponents.includes(pod));
+  return controlPlane.etcd !== undefined || nodes.some(isOfControlPlane);
+}
+
+async function examine(
+  { controlPlane: declared, history }: LastPlan,
+  observe: ObserveNodes,
+): Promise<readonly Finding[]> {
+  const { watched, observed, declarable } = await observeWithDiagnostics(declared, observe);
+  const observations = observed.map((node) => (node.kind === "observed" ? withCurrentLogs(node) : node));
+  // The plan has judged the declared files and certificates, a restore and the retired members.
+  const etcd = watched.etcd && { ...watched.etcd, restore: undefined, retired: undefined };
+  const nodes = mapValues(watched.nodes, ({ files: _files, ...node }) => node);
+  const live = { ...watched, nodes, etcd, certificates: undefined };
+  const etcdNextStep =
+    declarable === undefined
+      ? advice`run ${quorate("doctor")} to see the state of the members`
+      : setKey("etcd", declarable);
+  const counts = ({ code }: Finding): boolean => !isInconclusiveCode(code);
+  const { findings, livePlan } = diagnoseNodes(live, observations, { etcdNextStep, history, counts });
+  const files = findFileFaults(live, observations, findings).filter(({ kind }) => kind !== "file-pending");
+  return withPlanAdvice([...findings, ...files], observations, livePlan);
+}
+
+async function observeWithDiagnostics(declared: ControlPlaneDeclaration, observe: ObserveNodes) {
+  if (declared.etcd === undefined) {
+    const nodes = mapValues(declared.nodes, ({ files: _files, ...node }) => ({ ...node, staticPods: {}, services: {} }));
+    const { controlPlane, observations, etcd } = await discoverControlPlane({ ...declared, nodes }, observe, {
+      withClues: true,
+    });
+    return { watched: controlPlane, observed: observations, declarable: etcd.kind === "seen" ? etcd.etcd : undefined };
+  }
+  // The plan has compared the members' data, if that was due.
+  const wish = { ...skippingHash, withClues: true };
+  const services = Object.values(declared.nodes).flatMap((node) => Object.keys(node.services));
+  const { watched, observed } = services.some((name) => isKubelet(name) || name === "kube-apiserver")
+    ? { watched: declared, observed: await observe(declared, wish) }
+    : await observeInstalled(declared, observe, wish);
+  return { watched: { ...watched, roles: rolesOf(declared) }, observed, declarable: undefined };
+}
+
+/** Checks whether the declaration knows better than `doctor`: the part is ignored, or the node is not meant to run it. */
+function isIntended({ kind, where, about, path }: Finding, last: LastPlan): boolean {
+  const { controlPlane, observations, podNames, plan } = last;
+  const ignored = new IgnoredParts(withSetAsideNodes(controlPlane, observations));
+  if (ignored.hasNode(where) || ignored.hasComponent(where, about)) return true;
+  if (path !== undefined && ignored.hasFile(where, path)) return true;
+  // The faults of such a node may follow from its ignored one, and it is not called in sync.
+  if (plan.notes.some((note) => note.kind === "left-alone" && note.where === where)) return true;
+  if (!["manifest-missing", "no-manifests", "node-bare"].includes(kind)) return false;
+  const pod = kind === "manifest-missing" ? about : "kube-apiserver";
+  const hosts = Object.keys(podNames).filter((node) => podNames[node]?.some((name) => name === pod));
+  return hosts.length > 0 && !hosts.includes(where);
+}

@@ -1,0 +1,30 @@
+// Runs the last check before an all-clear for a resource.
+
+import { observeAll } from "../../control-plane/converge/round";
+import { findUnplannedFaults, type LastPlan } from "../../control-plane/converge/unplanned-faults";
+import { allWorded } from "../../core/advice";
+import type { Finding } from "../../core/finding";
+import { type OpenNodes, withNodes } from "../../runs/open/nodes";
+import type { ResourceContext } from "../resource";
+import type { ControlPlanePart } from "./declaration";
+
+/** Returns the faults, and the plan with the notes. Call it when the run's own connection is idle, so that its logins are reused. */
+export async function checkBeyondPlan(
+  { part, openNodes }: { readonly part: ControlPlanePart; readonly openNodes: OpenNodes },
+  last: LastPlan,
+  context: ResourceContext,
+) {
+  // A restore has checks of its own, and its declaration may be derived from a backup.
+  const isSkipped = context.isInterim === true || (context.restore ?? context.restoreFiles) !== undefined;
+  let found: readonly Finding[] = [];
+  if (part.declares === undefined && !isSkipped && !context.isCancelled())
+    found = await findUnplannedFaults(last, (asked, wish) =>
+      // The API checks have just passed.
+      withNodes(openNodes, asked, context, ({ nodes: { checkApi: _checkApi, ...nodes } }) =>
+        observeAll(asked, nodes, wish, last.observations),
+      ),
+    );
+  const worded = allWorded(found, context.audience);
+  const notes = [...last.plan.notes, ...worded.filter(({ severity }) => severity === "note")];
+  return { faults: worded.filter(({ severity }) => severity === "fault"), plan: { ...last.plan, notes } };
+}
