@@ -6,6 +6,7 @@ import { inputError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
 import { markKnownSecrets } from "../runs/state/known-secrets";
+import { withoutPlannedSteps } from "../runs/state/planned-steps-input";
 import { maskSecrets, type PlainProperties, unwrapProperties, wrapSecrets } from "../runs/state/property-value";
 import { objectOf } from "../wire/struct";
 import { hasOnlyRefreshedValues } from "./ignore-changes";
@@ -44,7 +45,7 @@ export function propertiesOf(struct: Struct | undefined): JsonObject {
 }
 
 export function plainOf(struct: Struct | undefined): PlainProperties {
-  return unwrapProperties(propertiesOf(struct));
+  return unwrapProperties(withoutPlannedSteps(propertiesOf(struct)));
 }
 
 /** Returns the outputs in the state, without the result of an earlier read. */

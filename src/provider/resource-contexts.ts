@@ -26,6 +26,8 @@ export interface ResourceCall {
 export class ResourceContexts {
   /** URN -> type and ID of each resource that was read. */
   private readonly reads = new Map<string, string>();
+  /** URN -> the outputs with which the resource was read. Check does not get them. */
+  private readonly outputs = new Map<string, PlainProperties | undefined>();
   /** The stack's `quorate:` config keys, without that prefix. Undefined until the engine has configured the provider. */
   configKeys: readonly string[] | undefined;
 
@@ -37,6 +39,7 @@ export class ResourceContexts {
   open(call: ResourceCall): ResourceContext {
     const { urn, phase, recorded, run, ignoreChanges } = call;
     const { configKeys } = this;
+    if (phase === "read") this.outputs.set(urn, recorded);
     const known = knownOf(call);
     maskInVerboseLog(known.flatMap(({ secretTexts }) => secretTexts));
     const mask = maskOf(call);
@@ -77,6 +80,12 @@ export class ResourceContexts {
       recordAccepted: (accepted) => void (run && openRecorder(run, { ...resource, accepted }, systemClock(), mask)),
       openRecord: (clock) => run && openRecorder(run, resource, clock, mask),
     };
+  }
+
+  /** Returns the context in which Check finds the steps of an update. It is not a read of the resource. */
+  openForCheck(urn: string, inputs: PlainProperties): ResourceContext {
+    const call = { urn, id: "", phase: "preview", inputs, recorded: this.outputs.get(urn), run: undefined } as const;
+    return { ...this.open(call), isInterim: true };
   }
 
   /** Checks whether an engine is running the resource without having read it through this process. */

@@ -8,7 +8,8 @@ import type { Clock } from "../core/clock";
 import type { AcceptedRisk } from "../core/consent/risk";
 import { isRecoveryError } from "../core/errors";
 import { withNextStep } from "../core/finding-text";
-import type { JsonObject } from "../core/json";
+import { type JsonObject, sortKeys } from "../core/json";
+import type { PlannedStep } from "../core/planned-step";
 import { diffProperties, type PropertyChange } from "../core/property-diff";
 import type { EtcdRestore } from "../etcd/declaration";
 import type { RestoreFiles } from "../etcd/restore-files";
@@ -87,6 +88,8 @@ export interface ResourceKind<Observed> {
   logPlan(observed: Observed, context: ResourceContext): Promise<void>;
   /** Returns the parts that get their own row in `pulumi preview`. Default: none. */
   readonly driftedParts?: (observed: Observed, context: ResourceContext) => readonly DriftedPart[];
+  /** Returns the steps of the plan, without its waits. A saved Pulumi plan is bound to them. Default: none. */
+  readonly steps?: (observed: Observed) => readonly PlannedStep[];
   /** Returns the inputs with their live values, so that drift shows as a difference. */
   liveInputs(inputs: JsonObject, observed: Observed): JsonObject;
   /** Returns the inputs without the values that only `liveInputs` may write. Default: a read writes no such values. */
@@ -119,9 +122,12 @@ export interface ResourceType extends Pick<ResourceKind<never>, "name" | "hasNod
   /** Logs the plan of a create or an update, and returns the expected outputs. */
   preview(inputs: JsonObject, context: ResourceContext): Promise<JsonObject>;
   read(inputs: JsonObject, context: ResourceContext): Promise<ResourceState>;
+  /** Returns the steps that an update would take. The system is observed again only if the resource's last read had other inputs. */
+  steps(inputs: JsonObject, context: ResourceContext): Promise<readonly PlannedStep[]>;
 }
 
 export function resourceType<Observed>(kind: ResourceKind<Observed>): ResourceType {
+  const readSteps = new Map<string, readonly PlannedStep[]>();
   return {
     name: kind.name,
     ...(kind.hasNodes === true ? { hasNodes: true } : {}),
@@ -150,6 +156,7 @@ export function resourceType<Observed>(kind: ResourceKind<Observed>): ResourceTy
     async read(inputs, context) {
       try {
         const observed = await kind.observe(inputs, context, false);
+        if (context.audience?.isPulumi === true) readSteps.set(keyOf(inputs), kind.steps?.(observed) ?? []);
         await kind.logNotes(observed, context);
         const live = kind.liveInputs(inputs, observed);
         const outputs = kind.outputs(kind.hasLongInputs === true && !isNew(context) ? inputs : live, observed);
@@ -158,7 +165,21 @@ export function resourceType<Observed>(kind: ResourceKind<Observed>): ResourceTy
         return { inputs, outputs: context.recorded, reasons: failureReasons(error) };
       }
     },
+    async steps(inputs, context) {
+      if (kind.steps === undefined) return [];
+      try {
+        return readSteps.get(keyOf(inputs)) ?? kind.steps(await kind.observe(inputs, context, false));
+      } catch (error) {
+        // The preview or the update reports it.
+        if (isRecoveryError(error)) return [];
+        throw error;
+      }
+    },
   };
+}
+
+function keyOf(inputs: JsonObject): string {
+  return JSON.stringify(sortKeys(inputs));
 }
 
 /** Checks whether the resource is new. For a new resource, no read has logged anything before the preview. */

@@ -13,6 +13,7 @@ import { blockedError, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { type RequestedRun, runOf } from "../runs/record/recorder";
 import { markConfigSecrets } from "../runs/state/known-secrets";
+import { plannedStepsInput } from "../runs/state/planned-steps-input";
 import { withRecordedDigests, wrapSecrets } from "../runs/state/property-value";
 import { maskSecretProperties } from "../runs/state/verbose-secrets";
 import { refuse, unary } from "../wire/grpc-handlers";
@@ -24,6 +25,7 @@ import { diffResponse, problemsResponse } from "./diff-response";
 import type { EngineLog } from "./engine-log";
 import { requireIgnored, withoutIgnored } from "./ignore-changes";
 import { initFailedError, takeDetail } from "./init-failed";
+import { describeSteps } from "./planned-steps";
 import { problemsOutput, withProblems } from "./problems";
 import { checkKnown, declarationOf, plainOf, propertiesOf, recordedOf, withSecrets } from "./request-inputs";
 import type { ResourceContext, ResourceState, ResourceType } from "./resource";
@@ -127,15 +129,23 @@ class Provider {
   }
 
   private async check(request: wire.CheckRequest): Promise<wire.CheckResponse> {
-    const type = this.typeOf(request.getUrn());
-    const news = plainOf(request.getNews());
-    const response = new wire.CheckResponse();
-    const checked = checkKnown(type, news, plainOf(request.getOlds()).value);
-    const isValid = checked.kind === "valid";
-    response.setInputs(structOf(wrapSecrets(isValid ? checked.inputs : news.value, news)));
-    if (isValid) return response;
+    const urn = request.getUrn();
+    const type = this.typeOf(urn);
+    const [olds, news] = [plainOf(request.getOlds()).value, plainOf(request.getNews())];
+    const checked = checkKnown(type, news, olds);
+    const inputs = checked.kind === "valid" ? checked.inputs : news.value;
+    const canPlan = checked.kind === "valid" && news.unknownPaths.length === 0 && this.isPlainPulumi();
+    const steps = canPlan ? await type.steps(inputs, this.contexts.openForCheck(urn, { ...news, value: inputs })) : [];
+    const bound = steps.length === 0 ? {} : { [plannedStepsInput]: describeSteps(steps, type.diff(olds, inputs)) };
+    const response = new wire.CheckResponse().setInputs(structOf({ ...wrapSecrets(inputs, news), ...bound }));
+    if (checked.kind === "valid") return response;
     // Do not set the property name: the engine would print its value, even if it is a secret.
     return response.setFailuresList(checked.problems.map((reason) => new wire.CheckFailure().setReason(reason)));
+  }
+
+  /** Checks whether the Pulumi CLI runs the plugin without a `quorate` command. */
+  private isPlainPulumi(): boolean {
+    return this.options.run === undefined && this.options.recordUpdate !== undefined;
   }
 
   private async diff(request: wire.DiffRequest): Promise<wire.DiffResponse> {
@@ -146,8 +156,8 @@ class Provider {
     const changesFrom = (olds: JsonObject) =>
       withoutIgnored(type.diff(olds, news), olds, news, request.getIgnorechangesList());
     const changes = changesFrom(inputs.value);
-    const { run, recordUpdate } = this.options;
-    const mayLackRead = !this.refreshesByItself || (run === undefined && recordUpdate !== undefined);
+    const { run } = this.options;
+    const mayLackRead = !this.refreshesByItself || this.isPlainPulumi();
     if (changes.length > 0) return diffResponse(changes);
     if (request.getOlds()?.getFieldsMap().has(problemsOutput) === true) return problemsResponse();
     if (!mayLackRead || !this.contexts.isUnread(urn)) return diffResponse([]);

@@ -12,6 +12,7 @@ import { parseUrn } from "../engine/urn";
 import type { AccessDeclaration } from "../nodes/declaration";
 import { controlPlanePodPath, type PlanSecrets, planSecrets } from "../runs/record/plan-secrets";
 import { declaredNodes, recordedState, storedSnapshotsOf } from "../runs/state/etcd-history";
+import { withoutPlannedSteps } from "../runs/state/planned-steps-input";
 import { podControlPlane } from "../runs/state/pod-control-plane";
 import { hasSecretAt, maskSecrets, unwrapProperties } from "../runs/state/property-value";
 import { maskSecretProperties } from "../runs/state/verbose-secrets";
@@ -75,7 +76,7 @@ export function controlPlaneOfResource(state: ResourceState, project: Project): 
 }
 
 export function wireInputsOf({ inputs }: ResourceState): JsonObject {
-  return renderWireValue(inputs, { keepSecrets: true }) as JsonObject;
+  return withoutPlannedSteps(renderWireValue(inputs, { keepSecrets: true }) as JsonObject);
 }
 
 /** Resolves relative file paths against the program's directory, as the plugin does. */

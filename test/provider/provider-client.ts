@@ -44,13 +44,13 @@ const plain = (value: Struct | undefined) => (value?.toJavaScript() ?? {}) as Js
 process.env.QUORATE_GZIP_DETAILS = "1";
 
 /** Starts an engine that collects log messages, and a provider that logs to it. */
-export async function openProvider(openNodes: OpenNodes, runFolder?: string) {
+export async function openProvider(openNodes: OpenNodes, runFolder?: string, isPulumi = false) {
   const types = [controlPlaneResource(openNodes), staticPodResource(openNodes), nodeServiceResource(openNodes)];
-  return openProviderOf(types, runFolder);
+  return openProviderOf(types, runFolder, isPulumi);
 }
 
-/** Like `openProvider`, for the given types. Run records are written to `runFolder`. */
-export async function openProviderOf(types: readonly ResourceType[], runFolder?: string) {
+/** Like `openProvider`, for the given types. Run records are written to `runFolder`. `isPulumi`: as under a plain Pulumi CLI. */
+export async function openProviderOf(types: readonly ResourceType[], runFolder?: string, isPulumi = false) {
   const logged: LoggedMessage[] = [];
   const engine = new Server();
   engine.addService(EngineService, {
@@ -71,11 +71,13 @@ export async function openProviderOf(types: readonly ResourceType[], runFolder?:
       error ? reject(error) : resolve(port),
     ),
   );
+  const engineLog = new EngineLog(`127.0.0.1:${enginePort}`);
   const port = await serveProvider({
+    ...(isPulumi && { recordUpdate: (_urn, update) => update(undefined) }),
     version: "0.0.0-test",
     readSchema: () => "{}",
     types,
-    engineLog: new EngineLog(`127.0.0.1:${enginePort}`),
+    engineLog,
     run: runFolder === undefined ? undefined : openRun(runFolder),
   });
   const client = new ResourceProviderClient(`127.0.0.1:${port}`, credentials.createInsecure());

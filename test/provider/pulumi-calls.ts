@@ -90,10 +90,11 @@ export class PulumiCalls {
 /** Opens three simulated kubeadm nodes under a hand-written program. */
 export async function openCluster(program: object) {
   const world = memoryWorld(kubeadmWorld(3));
-  const provider = await openProvider(async (controlPlane) => ({
+  const openNodes = async (controlPlane) => ({
     nodes: simulatedNodes(world, { controlPlane }),
     clock: simulatedClock(world),
-  }));
+  });
+  const provider = await openProvider(openNodes, undefined, true);
   await provider.send("configure", new wire.ConfigureRequest());
   const inject = (...faults: readonly Fault[]) =>
     world.change((before) => ({ world: advance(faults.reduce(injectFault, before), 120), result: undefined }));

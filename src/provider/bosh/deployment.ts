@@ -84,6 +84,8 @@ export function boshDeploymentResource(openBosh: OpenBosh, masters = new Masters
     },
 
     driftedParts: ({ plan }) => plan.drifts.flatMap(instanceParts),
+    steps: ({ declaration, plan }) =>
+      boshPlanEntry(declaration.deployment, plan).plan.filter((step) => step.command !== undefined),
     liveInputs: withTroubles,
     outputs: outputsOf,
     expectedOutputs: (inputs, observed) => ({

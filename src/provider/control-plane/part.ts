@@ -8,6 +8,7 @@ import { liveCertificates } from "../../control-plane/plan/certificates";
 import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
 import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
 import { withSetAsideNodes } from "../../control-plane/plan/scope/set-aside";
+import { isWait } from "../../control-plane/step";
 import { findingsOf } from "../../control-plane/text/findings";
 import { findingParts, renderBlocker } from "../../core/finding-text";
 import { isJsonObject } from "../../core/json";
@@ -63,6 +64,12 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       // Without drift, no plan follows.
       if (isSettled(plan)) await new ConsentLog(context, record).logUnused(input.controlPlane.accept, plan);
     },
+
+    steps: ({ plan }) =>
+      plannedSteps({
+        drifts: plan.drifts,
+        steps: [...plan.steps, ...(plan.laterSteps ?? [])].filter((step) => !isWait(step)),
+      }),
 
     driftedParts: ({ plan }, { isSecret }) =>
       isWhole ? driftedParts(planSecrets(part.podPath, isSecret).mask(plan)) : [],
