@@ -12,7 +12,6 @@ import { openBoshFrom } from "../runs/open/bosh";
 import { openDirector } from "../runs/open/director";
 import { openNodes } from "../runs/open/nodes";
 import { runOf } from "../runs/record/recorder";
-import type { PluginHistory } from "../stack/plugin-history";
 import { socketScheme } from "../wire/private-listener";
 import { boshDeploymentResource } from "./bosh/deployment";
 import { foundationResource } from "./bosh/foundation";
@@ -25,6 +24,7 @@ import { EngineLog } from "./engine-log";
 import { exitWithEngine } from "./exit-with-engine";
 import { recoveryInventoryResource } from "./kubespray/inventory";
 import { nodeServiceResource } from "./node-service";
+import { updateRecorder } from "./record-update";
 import { serveProvider } from "./server";
 import { staticPodResource } from "./static-pod";
 
@@ -54,15 +54,8 @@ async function main(): Promise<void> {
   const operator = localOperator({ password, showWarning: (text) => engineLog.log("", "warning", text) });
   const operatorSocket = process.env[operatorSocketVariable];
   installOperator(operatorSocket === undefined ? operator : remoteOperator(operatorSocket, operator));
-  let history: PluginHistory | undefined;
-  const recordUpdate: PluginHistory["record"] = (urn, update, isCancelled) => {
-    // Loaded lazily: a `quorate` command records its own runs.
-    const { PluginHistory } = require("../stack/plugin-history") as typeof import("../stack/plugin-history");
-    history ??= new PluginHistory(process.cwd(), process.env, (text) => void engineLog.log("", "warning", text));
-    return history.record(urn, update, isCancelled);
-  };
   const options = {
-    ...(!isEmbedded && { recordUpdate }),
+    ...(!isEmbedded && { recordUpdate: updateRecorder(engineLog, process.cwd(), process.env) }),
     version: packageVersion(),
     readSchema: () => readFileSync(join(packageRoot, "schemas/pulumi-package.json"), "utf8"),
     types,

@@ -36,6 +36,8 @@ export interface ResourceContext {
   readonly ignoreChanges?: readonly string[] | undefined;
   /** True if no all-clear follows from this call, because another one comes after it. */
   readonly isInterim?: boolean;
+  /** True if another resource first brings the nodes' machines back. The refusals of a preview are then out of date. */
+  readonly awaitsMachines?: boolean;
   /** Shows each drifted part in its own row. Set only in a preview that the Pulumi CLI prints. */
   readonly showParts?: ((parts: readonly DriftedPart[]) => Promise<void>) | undefined;
   /** The value of `--probe-timeout`, which overrides the probe timeout in the declaration. */

@@ -6,6 +6,7 @@ import { findBackend, stateFile } from "../engine/file-backend";
 import { checkStackName, type Project, readProject } from "../engine/project";
 import type { FoundStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
+import { resultOfRun } from "../reports/text/result-of-run";
 import type { UpResource, UpRun } from "../reports/up-run";
 import { openRun, type RequestedRun, runDirectoryVariable } from "../runs/record/recorder";
 import { RunDirectory } from "./run-directory";
@@ -17,7 +18,11 @@ export class PluginHistory {
   private readonly resources: UpResource[] = [];
   private readonly messages: UpRun["messages"][number][] = [];
   private runningCount = 0;
-  private opened: { readonly run: RequestedRun; save(isCancelled: boolean): void } | undefined;
+  /** The number of `resources` that a verdict has covered. */
+  private judgedCount = 0;
+  private opened:
+    | { readonly run: RequestedRun; read(isCancelled: boolean): UpRun; save(isCancelled: boolean): void }
+    | undefined;
 
   constructor(
     private readonly cwd: string,
@@ -63,20 +68,35 @@ export class PluginHistory {
     }
   }
 
+  /** Returns the verdict of `quorate up` for the resources that have finished since the last call, if they have nodes or instances. */
+  takeVerdict(isCancelled: boolean): string | undefined {
+    const whole = this.opened?.read(isCancelled);
+    if (whole === undefined) return undefined;
+    const resources = this.resources.slice(this.judgedCount);
+    this.judgedCount = this.resources.length;
+    const records = whole.records.filter(
+      ([first]) =>
+        first?.kind === "began" && resources.some(({ type, name }) => type === first.type && name === first.name),
+    );
+    const run = { ...whole, resources, records, messages: [], hasSucceeded: resources.every(({ isDone }) => isDone) };
+    const { nodes, verdict } = resultOfRun({ command: "up", run, hasChanges: true });
+    return nodes.length === 0 ? undefined : verdict;
+  }
+
   private open(urn: string): PluginHistory["opened"] {
     const stack = stackOf(urn, [this.env.PWD ?? this.cwd, this.cwd], this.env);
-    if (stack === undefined) return undefined;
     const directory = new RunDirectory({ isHistoryOnly: true });
-    const saveRun = runSaver(stack, "up", this.warn, "pulumi");
+    const saveRun = stack && runSaver(stack, "up", this.warn, "pulumi");
     const { startedAtMs, resources, messages } = this;
     const read = (isCancelled: boolean): UpRun => ({
-      ...{ stack: `${stack.name} of ${stack.project.name}`, startedAtMs, seconds: this.seconds() },
+      ...{ stack: stack ? `${stack.name} of ${stack.project.name}` : "", startedAtMs, seconds: this.seconds() },
       hasSucceeded: this.runningCount === 0 && resources.every(({ isDone }) => isDone),
       ...{ isCancelled, resources, messages, records: directory.read() },
     });
     return {
       run: openRun(directory.environment[runDirectoryVariable] ?? ""),
-      save: (isCancelled) => void saveRun(() => read(isCancelled), this.runningCount === 0),
+      read,
+      save: (isCancelled) => void saveRun?.(() => read(isCancelled), this.runningCount === 0),
     };
   }
 

@@ -47,7 +47,7 @@ describe("the BoshDeployment resource", function () {
   let practice: Awaited<ReturnType<typeof openPractice>>;
   let reach: ReturnType<typeof practiceClients>;
 
-  const begin = async (over: SimulatedDirector) => {
+  const begin = async (over: SimulatedDirector, isPulumi = false) => {
     director = over;
     practice = await openPractice(director, (openDirector) => {
       const openBosh: OpenBosh = async ({ director: access }) => {
@@ -64,7 +64,7 @@ describe("the BoshDeployment resource", function () {
       };
       link = new Masters();
       return boshDeploymentResource(openBosh, link);
-    });
+    }, isPulumi);
   };
   const declare = async (change: JsonObject = {}): Promise<JsonObject> => {
     const declared = {
@@ -319,6 +319,23 @@ describe("the BoshDeployment resource", function () {
     const untilPaused = async (): Promise<void> => {
       while (configNames().length === 0) await new Promise((resolve) => setImmediate(resolve));
     };
+  });
+
+  it("previews a zone outage in a few lines that start with its cause, and ends the repair with a verdict", async () => {
+    await begin(practiceDirector({ deployments: [cfDeployment(startMs)] }), true);
+    const program = await declare({ deployment: cfDeploymentName, quorumGroups: {} });
+    const pulumi = new PulumiCalls(practice.provider, type, program);
+    await pulumi.up();
+    pulumi.takeLog();
+    cutZonePower(director.world, "az2");
+    await pulumi.preview();
+    const preview = pulumi.takeLog();
+    expectWording(preview);
+    expect(preview.split("\n")[1]).to.contain("(zone-down)");
+    expect(preview.split("\n")).to.have.length.below(24);
+    restoreZonePower(director.world, "az2");
+    expect(await pulumi.up()).to.deep.equal([]);
+    expectWording(pulumi.takeLog().split("\n").slice(-1));
   });
 
   describe("on a Cloud Foundry foundation after a zone outage", () => {

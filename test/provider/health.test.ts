@@ -86,6 +86,15 @@ describe("the health of a control plane under Pulumi", () => {
     expect(await pulumi.up()).to.deep.equal([]);
   });
 
+  it("is previewed with the cause first, and ends a repair with a verdict", async () => {
+    const { pulumi, inject } = await adopt(withEtcd);
+    await inject(misspeltScheduler("cp-0"), { kind: "service-stopped", node: "cp-1", service: "kubelet" });
+    await pulumi.preview();
+    expectWording(pulumi.takeLog());
+    expect(await pulumi.up()).to.deep.equal([]);
+    expect(pulumi.takeLog().split("\n").at(-1)).to.contain("All 3 nodes are in sync; repaired cp-0, cp-1");
+  });
+
   it("is no difference once the nodes are back", async () => {
     const { pulumi, inject } = await adopt(withEtcd);
     await inject(...onAllNodes({ kind: "power-lost" }));

@@ -12,7 +12,7 @@ const signature = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75f
 export const clientSecret = "not-a-secret";
 
 /** Serves the director, and a provider with one resource type that connects using only the declaration. */
-export async function openPractice(director: SimulatedDirector, typeOf: (open: OpenDirector) => ResourceType) {
+export async function openPractice(director: SimulatedDirector, typeOf: (open: OpenDirector) => ResourceType, isPulumi = false) {
   const certificate = await testCertificate();
   const served: ServedDirector = await serveDirector(director, {
     certificate,
@@ -22,7 +22,7 @@ export async function openPractice(director: SimulatedDirector, typeOf: (open: O
   const sources = { variables: {}, homeDirectory: "/nonexistent", readFile: () => undefined };
   // Each poll of a task opens a TLS connection, and a recovery takes half an hour of virtual time.
   const type = typeOf(openDirectorFrom(sources, director.clock, { pollMs: 10_000 }));
-  const provider = await openProviderOf([type]);
+  const provider = await openProviderOf([type], undefined, isPulumi);
   const access: JsonObject = {
     environment: `https://127.0.0.1:${served.port}`,
     client: "admin",

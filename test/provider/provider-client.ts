@@ -1,5 +1,6 @@
 // Calls the provider over gRPC as an engine does, with nodes that the test supplies.
 
+import { tmpdir } from "node:os";
 import { gunzipSync } from "node:zlib";
 import { credentials, Server, ServerCredentials, type ServiceError } from "@grpc/grpc-js";
 import { EngineService } from "@pulumi/pulumi/proto/engine_grpc_pb";
@@ -16,6 +17,7 @@ import { controlPlaneResource } from "../../src/provider/control-plane";
 import { declaredResources } from "../../src/provider/declared-resources";
 import { EngineLog } from "../../src/provider/engine-log";
 import { nodeServiceResource } from "../../src/provider/node-service";
+import { updateRecorder } from "../../src/provider/record-update";
 import type { ResourceName, ResourceType } from "../../src/provider/resource";
 import { serveProvider } from "../../src/provider/server";
 import { staticPodResource } from "../../src/provider/static-pod";
@@ -73,7 +75,7 @@ export async function openProviderOf(types: readonly ResourceType[], runFolder?:
   );
   const engineLog = new EngineLog(`127.0.0.1:${enginePort}`);
   const port = await serveProvider({
-    ...(isPulumi && { recordUpdate: (_urn, update) => update(undefined) }),
+    ...(isPulumi && { recordUpdate: updateRecorder(engineLog, tmpdir(), {}) }),
     version: "0.0.0-test",
     readSchema: () => "{}",
     types,

@@ -5,6 +5,7 @@ import { countText } from "../../core/count";
 import { unreachable } from "../../core/errors";
 import { renderBlocker } from "../../core/finding-text";
 import type { BoshBlocker, BoshPlan, EscalationPath } from "../bosh-plan";
+import type { DiagnosedInstance } from "../condition";
 import { instanceName, isSameInstance } from "../deployment";
 import { describeCondition } from "../plan/diagnosis";
 import { type BoshStep, changedInstances, estimatePlanMs, isDisruptiveBoshStep, kindOf } from "../step";
@@ -18,10 +19,7 @@ export function renderBoshPlan(plan: BoshPlan, prospects: readonly EscalationPat
     ...boshCommandLines(step).map((line) => `     ${line}`),
   ]);
   return [
-    ...list(
-      countText(plan.drifts.length, "instance has drifted", "instances have drifted"),
-      plan.drifts.map(({ instance, condition }) => `${instanceName(instance)}: ${describeCondition(condition)}`),
-    ),
+    ...list(countText(plan.drifts.length, "instance has drifted", "instances have drifted"), renderDrifts(plan)),
     ...list(countText(plan.steps.length, "step", "steps"), steps),
     ...renderOutlook(prospects, plan),
     ...list(
@@ -29,6 +27,34 @@ export function renderBoshPlan(plan: BoshPlan, prospects: readonly EscalationPat
       plan.notes.map(({ cause }) => cause),
     ),
   ].join("\n");
+}
+
+/** Renders the causes, and then the conditions. Instances with the same condition share a line. */
+export function renderDrifts({ drifts, causes = [] }: Pick<BoshPlan, "drifts" | "causes">): readonly string[] {
+  return [
+    ...causes
+      .filter(({ explains }) => explains.some((diagnosed) => drifts.includes(diagnosed)))
+      .map(({ where, text, code }) => `${where}: ${text} (${code})`),
+    ...[...byCondition(drifts)].map(([text, alike]) => `${nameInstances(alike)}: ${text}`),
+  ];
+}
+
+/** Groups the instances by the description of their condition. */
+export function byCondition(drifts: BoshPlan["drifts"]): ReadonlyMap<string, BoshPlan["drifts"]> {
+  const groups = new Map<string, DiagnosedInstance[]>();
+  for (const drift of drifts) {
+    const text = describeCondition(drift.condition);
+    const group = groups.get(text) ?? [];
+    group.push(drift);
+    groups.set(text, group);
+  }
+  return groups;
+}
+
+function nameInstances(drifts: BoshPlan["drifts"]): string {
+  return drifts.length > namesShown
+    ? `${drifts.length} instances`
+    : drifts.map(({ instance }) => instanceName(instance)).join(", ");
 }
 
 /** Renders the plan's expected duration, and the more disruptive repairs that may follow if its steps do not help. */

@@ -23,7 +23,7 @@ import { boshEventEntry, boshPlanEntry, boshSeenEntry } from "../../runs/record/
 import { repairOutcome } from "../../runs/record/outcome";
 import type { RunRecorder } from "../../runs/record/recorder";
 import { boshDeploymentSchema, parseBosh } from "../../runs/state/bosh-declaration";
-import { boshProblems, instanceParts, statusOf, troublesOf, withTroubledNames } from "../../runs/state/bosh-troubles";
+import { boshProblems, deploymentParts, statusOf, troublesOf, withTroubledNames } from "../../runs/state/bosh-troubles";
 import { unknownSentinel } from "../../wire/signatures";
 import { ConsentLog } from "../consent-log";
 import { failureReasons, isNew, type ResourceContext, type ResourceType, resourceType } from "../resource";
@@ -63,13 +63,15 @@ export function boshDeploymentResource(openBosh: OpenBosh, masters = new Masters
       // Without drift, no plan follows.
       if (plan.drifts.length === 0) await new ConsentLog(context, record).logUnused(declaration.accept, risksOf(plan));
       await context.log("warning", ...leftUsers);
-      if (record === undefined) await context.log("info", ...plan.notes.map(({ cause }) => cause));
+      // In an outage, the notes follow the plan.
+      if (record === undefined && boshProblems(plan).length === 0)
+        await context.log("info", ...plan.notes.map(({ cause }) => cause));
     },
 
     async logPlan({ declaration, observation, plan, leftUsers, record }, context) {
       if (isNew(context)) await context.log("warning", ...leftUsers);
       for (const name of revivedInstances(plan)) masters.revived.add(name);
-      const shown = isNew(context) ? plan : { ...plan, notes: [] };
+      const shown = isNew(context) || boshProblems(plan).length > 0 ? plan : { ...plan, notes: [] };
       const prospects = forecastEscalations(declaration, observation, plan);
       if (record !== undefined) {
         const outlook = renderOutlook(prospects, plan);
@@ -83,7 +85,7 @@ export function boshDeploymentResource(openBosh: OpenBosh, masters = new Masters
       await context.log("warning", ...plan.putOff.map((blocker) => renderDeferred(blocker)));
     },
 
-    driftedParts: ({ plan }) => plan.drifts.flatMap(instanceParts),
+    driftedParts: ({ plan }) => deploymentParts(plan),
     steps: ({ declaration, plan }) =>
       boshPlanEntry(declaration.deployment, plan).plan.filter((step) => step.command !== undefined),
     liveInputs: withTroubles,

@@ -95,10 +95,11 @@ export class Masters {
   }
 }
 
-/** The refusals would advise a restore, and keep `pulumi up` from running the repair of the VMs. */
+/** The refusals would advise a restore or a retirement, and keep `pulumi up` from running the repair of the VMs. */
 function withoutRefusals(context: ResourceContext): ResourceContext {
   return {
     ...context,
+    awaitsMachines: true,
     log: async (severity, ...messages) => (severity === "error" ? undefined : context.log(severity, ...messages)),
     openRecord: (clock) => {
       const record = context.openRecord(clock);

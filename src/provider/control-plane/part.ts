@@ -19,7 +19,7 @@ import { planEntry, runbookEntry } from "../../runs/record/control-plane";
 import { planSecrets, shownSecrets } from "../../runs/record/plan-secrets";
 import { controlPlaneOutputs, problemsOf } from "../../runs/state/control-plane-outputs";
 import { ConsentLog } from "../consent-log";
-import { isNew, type ResourceType, resourceType } from "../resource";
+import { type ResourceType, resourceType } from "../resource";
 import type { ControlPlanePart } from "./declaration";
 import { withFileDrift } from "./file-drift";
 import { keptPodNames } from "./ignored-pods";
@@ -42,7 +42,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
 
     observe: (inputs, context, isToBeShown) => observe({ part, openNodes, cache }, inputs, context, isToBeShown),
 
-    async logNotes({ input, plan, podNames, record }, context) {
+    async logNotes(observed, context) {
+      const { input, plan, podNames, record } = observed;
       // If the run is being recorded, the CLI prints the notes from the record, so do not log them as well.
       if (record !== undefined) {
         // A rehearsal (a simulation of the plan) normally runs in `logPlan`. If there is no drift, `logPlan` is never called, so
@@ -59,8 +60,11 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       const notes = plan.notes.filter(
         ({ kind, where, path }) => kind !== "manifest-undeclared" || !isDeclared(where, path),
       );
-      loggedNotes.add(notes);
-      await logNotes(notes, context);
+      // In an outage, the notes follow the diagnosis and the plan.
+      if (reasons(observed).length === 0) {
+        loggedNotes.add(notes);
+        await logNotes(notes, context);
+      }
       // Without drift, no plan follows.
       if (isSettled(plan)) await new ConsentLog(context, record).logUnused(input.controlPlane.accept, plan);
     },
@@ -86,11 +90,16 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         record.add(planEntry(plan, secrets, record.order, causes));
         return;
       }
-      const notes = isNew(context) ? plan.notes : loggedNotes.missingFromLog(plan.notes);
-      const findings = findingsOf(secrets.mask({ ...plan, notes }), causes);
-      const lines = [...renderFindings(findings), ...renderPlanned(plannedSteps(plan))];
+      const findings = findingsOf(secrets.mask({ ...plan, notes: loggedNotes.missingFromLog(plan.notes) }), causes);
+      const faults = findings.filter(({ severity }) => severity === "fault");
+      const lines = [...renderFindings(faults), ...renderPlanned(plannedSteps(plan))];
       if (lines.length > 0) await context.log("info", lines.join("\n"));
       await new ConsentLog(context, record).logLastPlan(controlPlane.accept, plan);
+      if (context.awaitsMachines === true) return;
+      await logNotes(
+        findings.filter((finding) => !faults.includes(finding)),
+        context,
+      );
       for (const blocker of plan.blockers) {
         // An error would keep `pulumi up` from running the rest of the plan.
         const isAside = blocker.reason === "revert-needs-consent" && plannedSteps(plan).length > 0;
@@ -115,14 +124,15 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     outputs: controlPlaneOutputs,
     expectedOutputs: (inputs, observed) =>
       controlPlaneOutputs(inputs, { ...observed, podNames: keptPodNames(observed.controlPlane, observed.podNames) }),
-    reasons: ({ controlPlane, plan, faults }) => [
-      ...faults.map((fault) => findingParts(fault).summary),
-      ...problemsOf(controlPlane, plan),
-    ],
+    reasons,
 
     converge(inputs, context) {
       cache.clear();
       return repair({ part, openNodes, cache }, inputs, context);
     },
   });
+}
+
+function reasons({ controlPlane, plan, faults }: Observed): readonly string[] {
+  return [...faults.map((fault) => findingParts(fault).summary), ...problemsOf(controlPlane, plan)];
 }

@@ -4,7 +4,7 @@ import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { DeclaredPodNames } from "../../control-plane/inputs/live-inputs";
 import type { Planner } from "../../control-plane/plan/planner";
-import { obstacleKind, withoutRepeatedNotes } from "../../control-plane/plan/recoverability";
+import { withoutRepeatedNotes } from "../../control-plane/plan/recoverability";
 import { worded } from "../../core/advice";
 import type { Finding } from "../../core/finding";
 import type { ResourceContext } from "../resource";
@@ -27,7 +27,7 @@ export function noteObstacles(
   return { ...plan, notes: [...withoutRepeatedNotes(plan.notes, notes), ...notes] };
 }
 
-/** A read logs the notes of the recorded inputs. The preview of an update then adds the advice that only the new inputs have. */
+/** A read of healthy nodes logs the notes of the recorded inputs. The preview of an update logs all others. */
 export class LoggedNotes {
   private readonly logged = new Set<string>();
 
@@ -36,10 +36,10 @@ export class LoggedNotes {
   }
 
   missingFromLog(notes: readonly Finding[]): readonly Finding[] {
-    return notes.filter((note) => [obstacleKind, "repairs-first"].includes(note.kind) && !this.logged.has(keyOf(note)));
+    return notes.filter((note) => !this.logged.has(keyOf(note)));
   }
 }
 
-function keyOf({ where, nextStep }: Finding): string {
-  return `${where} ${nextStep}`;
+function keyOf({ kind, where, path, nextStep }: Finding): string {
+  return `${kind} ${where} ${path} ${nextStep}`;
 }

@@ -41,7 +41,7 @@ export async function repair(opened: OpenPart, inputs: JsonObject, context: Reso
   const { faults, plan } = await checkBeyondPlan(opened, last, context);
   // A `quorate` command prints the record. The Pulumi CLI prints only the log, and the reasons last.
   const isPrinted = record !== undefined && record.order.isHistoryOnly !== true;
-  // The refresh before this repair has already logged the first plan's notes.
+  // The refresh or the preview before this repair has logged the first plan's notes.
   const newNotes = plan.notes.filter((note) => !firstNotes.includes(findingSentence(note)));
   if (!isPrinted) await logNotes(newNotes, context);
   const outcome = repairOutcome(result, {

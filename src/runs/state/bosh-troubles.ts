@@ -6,6 +6,7 @@ import type { DiagnosedInstance } from "../../bosh/condition";
 import { instanceName } from "../../bosh/deployment";
 import { describeCondition } from "../../bosh/plan/diagnosis";
 import { leftoverPauses, pauseConfigName } from "../../bosh/resurrection";
+import { byCondition, renderDrifts } from "../../bosh/text/plan-text";
 import { type Finding, fault } from "../../core/finding";
 import { blockerSentence, findingSentence } from "../../core/finding-text";
 import { isJsonObject, type JsonObject, type JsonValue } from "../../core/json";
@@ -48,8 +49,23 @@ function troubleOf({ condition }: DiagnosedInstance): JsonValue {
   );
 }
 
+/** More instances than this with the same condition share a row. */
+const rowsAlikeMax = 3;
+
+/** Returns the rows of the drifted instances in `pulumi preview`. */
+export function deploymentParts({ drifts }: BoshPlan): readonly DriftedPart[] {
+  return [...byCondition(drifts).values()].flatMap((alike) => {
+    if (alike.length <= rowsAlikeMax) return alike.flatMap(instanceParts);
+    const details = Object.fromEntries(alike.map((drift) => [instanceName(drift.instance), troubleOf(drift)]));
+    return alike
+      .slice(0, 1)
+      .flatMap(instanceParts)
+      .map((part) => ({ ...part, name: `${alike.length} instances`, details }));
+  });
+}
+
 /** Returns the row of a drifted instance in `pulumi preview`, as one entry for each failing process. */
-export function instanceParts(drift: DiagnosedInstance): readonly DriftedPart[] {
+function instanceParts(drift: DiagnosedInstance): readonly DriftedPart[] {
   const part = { type: "BoshInstance", name: instanceName(drift.instance) } as const;
   const trouble = troubleOf(drift);
   if (!isJsonObject(trouble))
@@ -66,17 +82,11 @@ export function boshReasons(plan: BoshPlan): readonly string[] {
   return [...plan.blockers.map(blockerSentence), ...boshUnresolved(plan).map(findingSentence)];
 }
 
-/** Returns the reasons of a refresh, without next steps. A cause stands for the instances that it explains. */
-export function boshProblems({ drifts, blockers, causes = [] }: BoshPlan): readonly string[] {
-  const found = causes.filter(({ explains }) => explains.some((diagnosed) => drifts.includes(diagnosed)));
-  const explained = new Set(found.flatMap(({ explains }) => explains));
-  return [
-    ...found.map(({ where, text }) => `${where}: ${text}`),
-    ...blockers.filter(({ reason }) => !found.some(({ code }) => code === reason)).map(({ message }) => message),
-    ...drifts
-      .filter((drift) => !explained.has(drift))
-      .map(({ instance, condition }) => `${instanceName(instance)}: ${describeCondition(condition)}`),
-  ];
+/** Returns the reasons of a refresh, without next steps. */
+export function boshProblems(plan: BoshPlan): readonly string[] {
+  const { blockers, causes = [] } = plan;
+  const others = blockers.filter(({ reason }) => !causes.some(({ code }) => code === reason));
+  return [...renderDrifts(plan), ...(plan.drifts.length > 0 ? others : blockers).map(({ message }) => message)];
 }
 
 /** Returns a finding for each instance that makes the deployment unhealthy. */
