@@ -11,7 +11,7 @@ import { loadBalancerUnits } from "../src/nodes/files/known-readers";
 import { isTextAsCaptured } from "../src/nodes/files/tree/checksums";
 import { plainContents } from "../src/nodes/files/tree/encrypt";
 import { findTreeMistakes, findUnusedParts, readTree } from "../src/nodes/files/tree/read";
-import { contentNameFor, type FileTree, filesOf, treeNodesOf } from "../src/nodes/files/tree/tree";
+import { contentNameFor, type FileTree, filesOf, type TreeNode, treeNodesOf } from "../src/nodes/files/tree/tree";
 import type { ControlPlaneNodeArgs } from "../src/resources";
 import { configError, isSecretSetting, stackSettings } from "./stack-config";
 
@@ -21,10 +21,10 @@ type FileArgs = Pick<ControlPlaneNodeArgs, "files">;
 export function readNodeFiles(
   folder: string,
   secrets: Readonly<Record<string, string>> = {},
+  nodes: readonly TreeNode[] = treeNodesOf(stackSettings()),
 ): Record<string, FileArgs> {
   if (Object.keys(secrets).length > 0 && !isSecretSetting("secretFiles"))
     throw configError(["quorate:secretFiles: must be encrypted; see docs/how-to/node-files.md"]);
-  const nodes = treeNodesOf(stackSettings());
   let tree: FileTree;
   try {
     tree = readTree(folder, secrets);

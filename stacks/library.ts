@@ -3,3 +3,4 @@
 export * from "../src/resources";
 export { declareStack } from "./declare-stack";
 export { readStaticPods } from "./static-pods";
+export { withFiles } from "./with-files";

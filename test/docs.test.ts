@@ -32,7 +32,7 @@ describe("documents", () => {
       `\`\`\`ts\n${programOf("kubeadm.ts")}\`\`\``,
     ]);
     expect(blocksOf("docs/ko/README.md")).to.deep.equal(blocksOf("README.md"));
-    const withoutSite = (name: string) => programOf(name).replace(/access: \{.*?\}|"[\w./]*manifests"/g, "");
+    const withoutSite = (name: string) => programOf(name).replace(/access: \{.*?\}|"[\w./]*(manifests|files)"/g, "");
     expect(withoutSite("simulated/index.ts")).to.equal(withoutSite("kubeadm.ts"));
   });
 

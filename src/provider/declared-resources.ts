@@ -77,6 +77,12 @@ export const declaredResources = {
         .array(z.string())
         .optional()
         .describe("The `handover` of each BoshDeployment that the last up finished repairing once etcd ran."),
+      unprotected: z
+        .array(z.string())
+        .optional()
+        .describe(
+          'What a hand-written program does not declare: "files", "certificates" and "backups". Set once the cluster is healthy.',
+        ),
       lastAuthorities: recordedCasSchema.optional().describe("The key IDs of the CAs as of the last up, by path."),
       etcdVerdict: z
         .string()

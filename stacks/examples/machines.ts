@@ -17,9 +17,12 @@ function node(address: string): quorate.ControlPlaneNodeArgs {
 }
 
 const controlPlane = new quorate.ControlPlane("control-plane", {
-  nodes: addresses.apply((all) => Object.fromEntries(Object.entries(all).map(([name, ip]) => [name, node(ip)]))),
+  nodes: addresses.apply((all) =>
+    quorate.withFiles("files", Object.fromEntries(Object.entries(all).map(([name, ip]) => [name, node(ip)]))),
+  ),
   staticPods: quorate.readStaticPods("manifests"),
   services: { containerd: {}, kubelet: {} },
+  certificates: {},
 });
 
 export const status = controlPlane.status;

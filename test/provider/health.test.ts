@@ -95,6 +95,21 @@ describe("the health of a control plane under Pulumi", () => {
     expect(pulumi.takeLog().split("\n").at(-1)).to.contain("All 3 nodes are in sync; repaired cp-0, cp-1");
   });
 
+  it("comes with one note on what the program does not protect, after the outage", async () => {
+    cluster = await openCluster(withEtcd);
+    const { pulumi, inject } = cluster;
+    const notesOf = async (run: Promise<unknown>) => run.then(() => pulumi.takeLog().match(/not protected.*\n.*/g) ?? []);
+    await inject(misspeltScheduler("cp-0"));
+    expect(await notesOf(pulumi.preview())).to.be.empty;
+    const notes = await notesOf(pulumi.up());
+    expect(notes).to.have.length(1);
+    expectWording(notes);
+    expect(await notesOf(pulumi.preview())).to.be.empty;
+    pulumi.program = { ...pulumi.program, certificates: {} };
+    expect(await notesOf(pulumi.up())).to.be.empty;
+    expect(pulumi.outputs.unprotected).to.deep.equal(["files", "backups"]);
+  });
+
   it("is no difference once the nodes are back", async () => {
     const { pulumi, inject } = await adopt(withEtcd);
     await inject(...onAllNodes({ kind: "power-lost" }));

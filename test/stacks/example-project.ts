@@ -42,6 +42,7 @@ export class ExampleProject {
     this.write("stacks/index.ts", program);
     this.write("stacks/Pulumi.dev.yaml", stringify({ encryptionsalt: testSalt, config }));
     this.copy("stacks/demo/manifests", "stacks/manifests");
+    this.copy("stacks/demo/files", "stacks/files");
     this.copy("stacks/demo/kubespray", "stacks/inventory");
     await this.shell("quorate stack init dev");
   }

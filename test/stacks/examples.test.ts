@@ -41,10 +41,12 @@ describe("the examples", function () {
   });
 
   it("kubeadm.ts repairs a static pod and checks etcd", async () => {
-    await simulate("kubeadm.ts");
+    await simulate("kubeadm.ts", { backupRecipient: "age1simulated" });
     expect(await project.up())
       .to.contain("repaired cp-0")
-      .and.contain("3 of 3 voters");
+      .and.contain("3 of 3 voters")
+      .and.contain("/etc/containerd/config.toml")
+      .and.not.contain("not protected");
   });
 
   it("machines.ts waits for the machines, and then repairs them", async () => {

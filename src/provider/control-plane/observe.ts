@@ -25,12 +25,12 @@ import { podNamesOf } from "../../runs/state/control-plane-outputs";
 import { startObservingBackups } from "../../runs/state/newest-backup";
 import type { ResourceContext } from "../resource";
 import { type ControlPlanePart, declarationOf } from "./declaration";
-import { noteUndeclaredFiles } from "./files-note";
 import { noteLostPods } from "./ignored-pods";
 import type { ObservationCache } from "./observation-cache";
 import { noteObstacles } from "./recovery-notes";
 import { plannerFor } from "./run-planner";
 import { checkBeyondPlan } from "./unplanned-faults";
+import { noteUndeclaredFiles } from "./unprotected";
 
 /** A resource type, with its way to the nodes. */
 export interface OpenPart {
@@ -51,6 +51,8 @@ export interface Observed {
   /** The faults that only `doctor`'s checks find. `causes` has them too. */
   readonly faults: readonly Finding[];
   readonly causes: readonly Finding[];
+  /** The outputs that record what the owner has been told. */
+  readonly told: JsonObject;
   readonly record: RunRecorder | undefined;
 }
 
@@ -63,10 +65,10 @@ export async function observe(
   const { part } = opened;
   const planned = await planRepair(opened, await declarationOf(part, inputs, context), context, isToBeShown);
   const { record } = planned;
-  const { faults, plan } = await checkBeyondPlan(opened, planned, context);
+  const { faults, plan, told } = await checkBeyondPlan(opened, planned, context);
   const causes = [...faults, ...planned.causes];
   record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
-  return { ...planned, plan, faults, causes };
+  return { ...planned, plan, faults, causes, told };
 }
 
 function planRepair(
@@ -74,7 +76,7 @@ function planRepair(
   controlPlane: ControlPlaneDeclaration,
   context: ResourceContext,
   isToBeShown: boolean,
-): Promise<Omit<Observed, "faults"> & LastPlan> {
+): Promise<Omit<Observed, "faults" | "told"> & LastPlan> {
   const isWhole = part.declares === undefined;
   return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
     const record = context.openRecord(clock);

@@ -11,7 +11,7 @@ import { withSetAsideNodes } from "../../control-plane/plan/scope/set-aside";
 import { isWait } from "../../control-plane/step";
 import { findingsOf } from "../../control-plane/text/findings";
 import { findingParts, renderBlocker } from "../../core/finding-text";
-import { isJsonObject } from "../../core/json";
+import { isJsonObject, type JsonObject } from "../../core/json";
 import { manifestFileName } from "../../nodes/declaration";
 import { renderFindings, renderPlanned } from "../../reports/text/result-text";
 import type { OpenNodes } from "../../runs/open/nodes";
@@ -121,9 +121,9 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       return part.fromControlPlane(inputs, { ...live, ...etcd, ...certificates });
     },
 
-    outputs: controlPlaneOutputs,
+    outputs,
     expectedOutputs: (inputs, observed) =>
-      controlPlaneOutputs(inputs, { ...observed, podNames: keptPodNames(observed.controlPlane, observed.podNames) }),
+      outputs(inputs, { ...observed, podNames: keptPodNames(observed.controlPlane, observed.podNames) }),
     reasons,
 
     converge(inputs, context) {
@@ -131,6 +131,10 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       return repair({ part, openNodes, cache }, inputs, context);
     },
   });
+}
+
+function outputs(inputs: JsonObject, observed: Observed): JsonObject {
+  return { ...controlPlaneOutputs(inputs, observed), ...observed.told };
 }
 
 function reasons({ controlPlane, plan, faults }: Observed): readonly string[] {

@@ -38,7 +38,7 @@ export async function repair(opened: OpenPart, inputs: JsonObject, context: Reso
   const history = { ...planner.inputFor(observations).history, ...floor };
   const hasChanged = result.applied.length > 0;
   const last = { controlPlane, podNames, observations, history, plan: ended.plan, hasChanged };
-  const { faults, plan } = await checkBeyondPlan(opened, last, context);
+  const { faults, plan, told } = await checkBeyondPlan(opened, last, context);
   // A `quorate` command prints the record. The Pulumi CLI prints only the log, and the reasons last.
   const isPrinted = record !== undefined && record.order.isHistoryOnly !== true;
   // The refresh or the preview before this repair has logged the first plan's notes.
@@ -51,9 +51,9 @@ export async function repair(opened: OpenPart, inputs: JsonObject, context: Reso
   const secrets = planSecrets(part.podPath, context.isSecret);
   record?.add({ ...planEntry(plan, secrets, record.order, [...faults, ...ended.causes]), ...outcome });
   const untold = ended.causes.filter((cause) => !isReportedBy(result.failureFindings, cause));
-  const told = !isPrinted && outcome.reasons.length > 0 ? untold.map(findingSentence) : [];
+  const explained = !isPrinted && outcome.reasons.length > 0 ? untold.map(findingSentence) : [];
   const outputs = controlPlaneOutputs(inputs, { controlPlane, podNames, observations, plan, floor });
-  return { inputs, outputs, reasons: [...outcome.reasons, ...told] };
+  return { inputs, outputs: { ...outputs, ...told }, reasons: [...outcome.reasons, ...explained] };
 }
 
 function runLoop({ part, openNodes, cache }: OpenPart, controlPlane: ControlPlaneDeclaration, context: ResourceContext) {

@@ -1,4 +1,4 @@
-// Runs the last check before an all-clear for a resource.
+// Checks what the declaration of a whole control plane does not cover.
 
 import { observeAll } from "../../control-plane/converge/round";
 import { findUnplannedFaults, type LastPlan } from "../../control-plane/converge/unplanned-faults";
@@ -7,17 +7,22 @@ import type { Finding } from "../../core/finding";
 import { type OpenNodes, withNodes } from "../../runs/open/nodes";
 import type { ResourceContext } from "../resource";
 import type { ControlPlanePart } from "./declaration";
+import { noteUnprotected } from "./unprotected";
 
-/** Returns the faults, and the plan with the notes. Call it when the run's own connection is idle, so that its logins are reused. */
+/**
+ * Returns the faults, the plan with the notes, and the outputs that record them. Call it when the run's own connection is idle, so that
+ * its logins are reused.
+ */
 export async function checkBeyondPlan(
   { part, openNodes }: { readonly part: ControlPlanePart; readonly openNodes: OpenNodes },
   last: LastPlan,
   context: ResourceContext,
 ) {
+  if (part.declares !== undefined) return { faults: [], plan: last.plan, told: {} };
   // A restore has checks of its own, and its declaration may be derived from a backup.
   const isSkipped = context.isInterim === true || (context.restore ?? context.restoreFiles) !== undefined;
   let found: readonly Finding[] = [];
-  if (part.declares === undefined && !isSkipped && !context.isCancelled())
+  if (!isSkipped && !context.isCancelled())
     found = await findUnplannedFaults(last, (asked, wish) =>
       // The API checks have just passed.
       withNodes(openNodes, asked, context, ({ nodes: { checkApi: _checkApi, ...nodes } }) =>
@@ -26,5 +31,7 @@ export async function checkBeyondPlan(
     );
   const worded = allWorded(found, context.audience);
   const notes = [...last.plan.notes, ...worded.filter(({ severity }) => severity === "note")];
-  return { faults: worded.filter(({ severity }) => severity === "fault"), plan: { ...last.plan, notes } };
+  const faults = worded.filter(({ severity }) => severity === "fault");
+  const isHealthy = !isSkipped && faults.length === 0;
+  return { faults, ...noteUnprotected({ ...last.plan, notes }, last.controlPlane, context, isHealthy) };
 }

@@ -62,6 +62,7 @@ function create(): void {
   for (const path of [state, join(__dirname, "Pulumi.dev.yaml")]) rmSync(path, { recursive: true, force: true });
   createWorldFile(world, createWorld(kubeadmTopology(kubeadmNodes(3)), "example"));
   quorate("stack", "init", "dev");
+  quorate("config", "set", "backupRecipient", "age1simulated");
   quorate("up", "--yes", "--skip-preview");
   console.log("Created three simulated nodes and the stack dev.");
 }
