@@ -214,7 +214,7 @@ describe("source files", () => {
     const bypasses = imports.filter(({ from, to }) => inner.includes(to) && featureOf(from) !== "control-plane");
     expect(bypasses).to.deep.equal([]);
     const users = imports.filter(({ to }) => to === "control-plane/plan/planner").map(({ from }) => from);
-    expect(users).to.include.members(["provider/control-plane/part", "simulator/rehearsal/subject"]);
+    expect(users).to.include.members(["provider/control-plane/run-planner", "simulator/rehearsal/subject"]);
   });
 
   /** The top-level functions, classes and constants of a file. */

@@ -26,6 +26,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "status",
   "lastApplied",
   "finishedHandovers",
+  "unprotected",
   "lastAuthorities",
   "etcdVerdict",
   "etcdLastRevision",
@@ -111,6 +112,8 @@ export interface ControlPlaneOutputs {
   readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
   /** The `handover` of each BoshDeployment that the last up finished repairing once etcd ran. */
   readonly finishedHandovers: pulumi.Output<readonly string[] | undefined>;
+  /** What a hand-written program does not declare: "files", "certificates" and "backups". Set once the cluster is healthy. */
+  readonly unprotected: pulumi.Output<readonly string[] | undefined>;
   /** The key IDs of the CAs as of the last up, by path. */
   readonly lastAuthorities: pulumi.Output<Readonly<Record<string, readonly string[]>> | undefined>;
   /** The state of the etcd cluster, such as "healthy". Set only if etcd is declared. */

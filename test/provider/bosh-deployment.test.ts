@@ -49,22 +49,26 @@ describe("the BoshDeployment resource", function () {
 
   const begin = async (over: SimulatedDirector, isPulumi = false) => {
     director = over;
-    practice = await openPractice(director, (openDirector) => {
-      const openBosh: OpenBosh = async ({ director: access }) => {
-        const way = openDirector(access);
-        await way.observeDirector();
-        reach = practiceClients(director, way);
-        const isHolderAlive = ({ pid }: { readonly pid: number }) => pid === process.pid;
-        return {
-          reach: { ...reach, isHolderAlive },
-          clock: director.clock,
-          leftUsers: () => [],
-          removeLeftUsers: async () => [],
+    practice = await openPractice(
+      director,
+      (openDirector) => {
+        const openBosh: OpenBosh = async ({ director: access }) => {
+          const way = openDirector(access);
+          await way.observeDirector();
+          reach = practiceClients(director, way);
+          const isHolderAlive = ({ pid }: { readonly pid: number }) => pid === process.pid;
+          return {
+            reach: { ...reach, isHolderAlive },
+            clock: director.clock,
+            leftUsers: () => [],
+            removeLeftUsers: async () => [],
+          };
         };
-      };
-      link = new Masters();
-      return boshDeploymentResource(openBosh, link);
-    }, isPulumi);
+        link = new Masters();
+        return boshDeploymentResource(openBosh, link);
+      },
+      isPulumi,
+    );
   };
   const declare = async (change: JsonObject = {}): Promise<JsonObject> => {
     const declared = {

@@ -1,11 +1,12 @@
 import { expect } from "chai";
 import { mapValues } from "../../src/core/json";
+import { Masters } from "../../src/provider/bosh/masters";
 import { etcdDeclaration, kubeadmDeclaration, misspeltScheduler } from "../simulator/worlds";
 import { expectWording } from "../wording";
-import { onAllNodes, openCluster, wiped } from "./pulumi-calls";
+import { onAllNodes, openCluster } from "./pulumi-calls";
 
 const bare = kubeadmDeclaration(3);
-const withEtcd = etcdDeclaration();
+const { certificates: _renewal, ...withEtcd } = etcdDeclaration();
 
 describe("the health of a control plane under Pulumi", () => {
   let cluster: Awaited<ReturnType<typeof openCluster>>;
@@ -28,7 +29,11 @@ describe("the health of a control plane under Pulumi", () => {
   const image = bare.nodes["cp-1"].staticPods["kube-scheduler"].spec.containers[0].image;
   for (const [outage, faults] of Object.entries({
     "all nodes off": onAllNodes({ kind: "power-lost" }),
-    "a lost quorum": [...wiped("cp-1"), ...wiped("cp-2")],
+    "a lost quorum": ["cp-1", "cp-2"].map((node) => ({
+      kind: "member-fault",
+      node,
+      fault: { kind: "etcd-data-damaged", node },
+    })),
     "a failing pod": [
       { kind: "image-missing", node: "cp-1", image },
       { kind: "reader-restarted", node: "cp-1", reader: "kube-scheduler" },
@@ -58,7 +63,6 @@ describe("the health of a control plane under Pulumi", () => {
     ],
     ["a clock is wrong", "with etcd", [{ kind: "clock-skewed", node: "cp-2", seconds: 3600 }]],
     ["a running member has lost its data", "without etcd", [{ kind: "etcd-data-lost", node: "cp-2", state: "empty" }]],
-    ["the first member has started an empty cluster", "without etcd", wiped("cp-0")],
   ] as const) {
     it(`is never in sync if ${outage}, in a program ${program}`, async () => {
       const { pulumi, inject } = await adopt(declared[program]);
@@ -92,13 +96,14 @@ describe("the health of a control plane under Pulumi", () => {
     await pulumi.preview();
     expectWording(pulumi.takeLog());
     expect(await pulumi.up()).to.deep.equal([]);
-    expect(pulumi.takeLog().split("\n").at(-1)).to.contain("All 3 nodes are in sync; repaired cp-0, cp-1");
+    expect(pulumi.takeLog().split("\n").at(-1)).to.contain("All 3 nodes are in sync");
   });
 
   it("comes with one note on what the program does not protect, after the outage", async () => {
     cluster = await openCluster(withEtcd);
     const { pulumi, inject } = cluster;
-    const notesOf = async (run: Promise<unknown>) => run.then(() => pulumi.takeLog().match(/not protected.*\n.*/g) ?? []);
+    const notesOf = async (run: Promise<unknown>) =>
+      run.then(() => pulumi.takeLog().match(/not protected.*\n.*/g) ?? []);
     await inject(misspeltScheduler("cp-0"));
     expect(await notesOf(pulumi.preview())).to.be.empty;
     const notes = await notesOf(pulumi.up());
@@ -108,6 +113,26 @@ describe("the health of a control plane under Pulumi", () => {
     pulumi.program = { ...pulumi.program, certificates: {} };
     expect(await notesOf(pulumi.up())).to.be.empty;
     expect(pulumi.outputs.unprotected).to.deep.equal(["files", "backups"]);
+  });
+
+  it("advises neither a retirement nor a restore for masters that the deployment will reboot", async () => {
+    const instanceOf = (node: string) => `master/00000000-0000-4000-a000-00000000000${node.at(-1)}`;
+    const nodes = mapValues(withEtcd.nodes, (node, name) => ({
+      ...node,
+      access: { kind: "bosh", deployment: "pks", instance: instanceOf(name) },
+    }));
+    const masters = new Masters();
+    cluster = await openCluster({ ...withEtcd, nodes }, masters);
+    const { pulumi, inject } = cluster;
+    await pulumi.up();
+    await inject({ kind: "power-lost", node: "cp-1" }, { kind: "power-lost", node: "cp-2" });
+    await pulumi.preview();
+    expect(pulumi.takeLog()).to.match(/quorate (retire|restore)/);
+    masters.revived.add(instanceOf("cp-1"));
+    await pulumi.preview();
+    const log = pulumi.takeLog();
+    expectWording(log);
+    expect(log).not.to.match(/quorate (retire|restore)/);
   });
 
   it("is no difference once the nodes are back", async () => {

@@ -12,7 +12,11 @@ const signature = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75f
 export const clientSecret = "not-a-secret";
 
 /** Serves the director, and a provider with one resource type that connects using only the declaration. */
-export async function openPractice(director: SimulatedDirector, typeOf: (open: OpenDirector) => ResourceType, isPulumi = false) {
+export async function openPractice(
+  director: SimulatedDirector,
+  typeOf: (open: OpenDirector) => ResourceType,
+  isPulumi = false,
+) {
   const certificate = await testCertificate();
   const served: ServedDirector = await serveDirector(director, {
     certificate,

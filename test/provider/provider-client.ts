@@ -46,9 +46,9 @@ const plain = (value: Struct | undefined) => (value?.toJavaScript() ?? {}) as Js
 process.env.QUORATE_GZIP_DETAILS = "1";
 
 /** Starts an engine that collects log messages, and a provider that logs to it. */
-export async function openProvider(openNodes: OpenNodes, runFolder?: string, isPulumi = false) {
+export async function openProvider(openNodes: OpenNodes, runFolder?: string) {
   const types = [controlPlaneResource(openNodes), staticPodResource(openNodes), nodeServiceResource(openNodes)];
-  return openProviderOf(types, runFolder, isPulumi);
+  return openProviderOf(types, runFolder);
 }
 
 /** Like `openProvider`, for the given types. Run records are written to `runFolder`. `isPulumi`: as under a plain Pulumi CLI. */

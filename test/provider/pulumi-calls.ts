@@ -2,12 +2,14 @@
 
 import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import type { JsonObject } from "../../src/core/json";
+import { Masters } from "../../src/provider/bosh/masters";
+import { controlPlaneResource } from "../../src/provider/control-plane";
 import { advance, type Fault, injectFault, memoryWorld, simulatedClock, simulatedNodes } from "../../src/simulator";
 import { objectOf, structOf } from "../../src/wire/struct";
 import { kubeadmWorld } from "../simulator/worlds";
-import { initFailureOf, openProvider } from "./provider-client";
+import { initFailureOf, openProviderOf } from "./provider-client";
 
-type Provider = Awaited<ReturnType<typeof openProvider>>;
+type Provider = Awaited<ReturnType<typeof openProviderOf>>;
 
 /** Returns the result of a call, also if the resource is unhealthy. */
 function settled(call: Promise<object>) {
@@ -88,13 +90,13 @@ export class PulumiCalls {
 }
 
 /** Opens three simulated kubeadm nodes under a hand-written program. */
-export async function openCluster(program: object) {
+export async function openCluster(program: object, masters = new Masters()) {
   const world = memoryWorld(kubeadmWorld(3));
   const openNodes = async (controlPlane) => ({
     nodes: simulatedNodes(world, { controlPlane }),
     clock: simulatedClock(world),
   });
-  const provider = await openProvider(openNodes, undefined, true);
+  const provider = await openProviderOf([masters.controlPlane(controlPlaneResource(openNodes))], undefined, true);
   await provider.send("configure", new wire.ConfigureRequest());
   const inject = (...faults: readonly Fault[]) =>
     world.change((before) => ({ world: advance(faults.reduce(injectFault, before), 120), result: undefined }));
@@ -103,7 +105,3 @@ export async function openCluster(program: object) {
 }
 
 export const onAllNodes = (fault: object) => ["cp-0", "cp-1", "cp-2"].map((node) => ({ ...fault, node }) as Fault);
-export const wiped = (node: string): Fault[] => [
-  { kind: "etcd-data-lost", node, state: "empty" },
-  { kind: "member-fault", node, fault: { kind: "etcd-killed", node } },
-];

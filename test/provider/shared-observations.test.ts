@@ -48,6 +48,7 @@ describe("the observations after a read", () => {
   });
 
   it("are repeated for a different declaration, and after a minute", async () => {
+    await inject(misspeltScheduler("cp-1"));
     await read();
     await provider.previewUpdate("ControlPlane", outputs, { ...inputs, archiveDirectory: "/var/lib/other" });
     await simulatedClock(world).sleep(60_000);

@@ -31,7 +31,11 @@ describe("the examples", function () {
       readExample(example).replace(/kind: "ssh"[^}]*/, 'kind: "simulated", world: "world.json"'),
       config,
     );
-    const broken = injectFault(createWorld(kubeadmTopology(nodes), "example"), misspeltScheduler("cp-0"));
+    const path = "/etc/crictl.yaml";
+    const text = project.read(`stacks/files/common${path}`);
+    const files = nodes.map(({ name }) => ({ kind: "file-written", node: name, path, text }) as const);
+    const world = createWorld(kubeadmTopology(nodes), "example");
+    const broken = [...files, misspeltScheduler("cp-0")].reduce(injectFault, world);
     createWorldFile(project.at("stacks/world.json"), advance(broken, 60));
   }
 
@@ -45,7 +49,6 @@ describe("the examples", function () {
     expect(await project.up())
       .to.contain("repaired cp-0")
       .and.contain("3 of 3 voters")
-      .and.contain("/etc/containerd/config.toml")
       .and.not.contain("not protected");
   });
 

@@ -14,10 +14,14 @@ import { boshCommandLines } from "./step-command";
 
 /** Renders the plan. Returns "" if there is nothing to report. */
 export function renderBoshPlan(plan: BoshPlan, prospects: readonly EscalationPath[]): string {
-  const steps = plan.steps.flatMap((step, index) => [
-    `${index + 1}. ${renderBoshStepLine(step)}`,
-    ...boshCommandLines(step).map((line) => `     ${line}`),
-  ]);
+  // The reasons and commands name every instance, and would bury the cause of a large outage.
+  const isLarge = plan.drifts.length > namesShown && plan.steps.length > 0;
+  const steps = plan.steps.flatMap((step, index) =>
+    isLarge
+      ? [`${index + 1}. ${kindOf(step).describe(step)}`]
+      : [`${index + 1}. ${renderBoshStepLine(step)}`, ...boshCommandLines(step).map((line) => `     ${line}`)],
+  );
+  if (isLarge) steps.push("`quorate preview --json` has the reason and the command of each step");
   return [
     ...list(countText(plan.drifts.length, "instance has drifted", "instances have drifted"), renderDrifts(plan)),
     ...list(countText(plan.steps.length, "step", "steps"), steps),

@@ -11,6 +11,7 @@ import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/ob
 import { controlPlaneComponents } from "../../nodes/pod";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { notAMember, unlistedNodes } from "../discover/left-out";
 import { rolesOf } from "../discover/roles";
 import { diagnoseNodes, withPlanAdvice } from "../doctor/diagnose";
 import { findFileFaults } from "../doctor/file-findings";
@@ -35,18 +36,23 @@ export interface LastPlan {
 
 const coreComponents = ["host", "runtime", "kubelet", "etcd", "quorum", "api", ...controlPlaneComponents];
 
+/** These say that Quorate may not or cannot query an etcd, and not that it is broken. */
+const unobservedCodes = ["etcd-access-denied", "etcd-authentication-on", "etcd-tool-failure", "observation-unknown"];
+
 /**
  * Returns the faults that `doctor` finds although the plan shows none. No step repairs them. The fault of an undeclared add-on is only a
- * note: another resource may declare it, and be waiting for this one.
+ * note: another resource may declare it, and be waiting for this one. So is an undeclared etcd that cannot be queried.
  */
 export async function findUnplannedFaults(last: LastPlan, observe: ObserveNodes): Promise<readonly Finding[]> {
   if (!isDue(last)) return [];
   const isAddOn = ({ where, about = "host" }: Finding): boolean =>
     !coreComponents.includes(about) && last.podNames[where]?.includes(about) !== true;
+  const isUnobserved = ({ code = "" }: Finding): boolean =>
+    last.controlPlane.etcd === undefined && unobservedCodes.includes(code);
   return (await examine(last, observe))
     .filter(({ severity, code }) => severity === "fault" && !isInconclusiveCode(code))
     .filter((finding) => !isIntended(finding, last))
-    .map((finding) => (isAddOn(finding) ? { ...finding, severity: "note" } : finding));
+    .map((finding) => (isAddOn(finding) || isUnobserved(finding) ? { ...finding, severity: "note" } : finding));
 }
 
 function isDue({ controlPlane, observations, plan, hasChanged = false }: LastPlan): boolean {
@@ -77,12 +83,18 @@ async function examine(
   const counts = ({ code }: Finding): boolean => !isInconclusiveCode(code);
   const { findings, livePlan } = diagnoseNodes(live, observations, { etcdNextStep, history, counts });
   const files = findFileFaults(live, observations, findings).filter(({ kind }) => kind !== "file-pending");
-  return withPlanAdvice([...findings, ...files], observations, livePlan);
+  const unlisted =
+    declarable === undefined ? [] : unlistedNodes({ controlPlane: watched, observations }).map(notAMember);
+  return withPlanAdvice([...findings, ...unlisted, ...files], observations, livePlan);
 }
 
 async function observeWithDiagnostics(declared: ControlPlaneDeclaration, observe: ObserveNodes) {
   if (declared.etcd === undefined) {
-    const nodes = mapValues(declared.nodes, ({ files: _files, ...node }) => ({ ...node, staticPods: {}, services: {} }));
+    const nodes = mapValues(declared.nodes, ({ files: _files, ...node }) => ({
+      ...node,
+      staticPods: {},
+      services: {},
+    }));
     const { controlPlane, observations, etcd } = await discoverControlPlane({ ...declared, nodes }, observe, {
       withClues: true,
     });

@@ -1,5 +1,7 @@
 // Finds the etcd members that are on none of the nodes that the user has named.
 
+import { advice, quorate } from "../../core/advice";
+import { type Finding, fault } from "../../core/finding";
 import { observedViews } from "../../etcd/assessment";
 import { answered } from "../../etcd/observation";
 import { viewOf } from "../../etcd/plan/assess/views";
@@ -32,4 +34,11 @@ export function unlistedNodes(seen: {
   if (etcd === undefined) return [];
   const { installed } = findInstallations(seen.observations, etcd.runner);
   return installed.map(({ node }) => node).filter((node) => !(node in etcd.members));
+}
+
+export function notAMember(node: string): Finding {
+  return fault("etcd-not-a-member", node, "etcd is installed, but this node is not a member of the cluster", {
+    about: "etcd",
+    nextStep: advice`if a restore is unfinished, run its command again; if the cluster has gone on without this node, stop its etcd and remove its data; to add it, declare its member and run ${quorate("up")}`,
+  });
 }

@@ -13,6 +13,7 @@ import { findingsOf } from "../../control-plane/text/findings";
 import { findingParts, renderBlocker } from "../../core/finding-text";
 import { isJsonObject, type JsonObject } from "../../core/json";
 import { manifestFileName } from "../../nodes/declaration";
+import { briefFindings } from "../../reports/text/brief";
 import { renderFindings, renderPlanned } from "../../reports/text/result-text";
 import type { OpenNodes } from "../../runs/open/nodes";
 import { planEntry, runbookEntry } from "../../runs/record/control-plane";
@@ -92,7 +93,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       }
       const findings = findingsOf(secrets.mask({ ...plan, notes: loggedNotes.missingFromLog(plan.notes) }), causes);
       const faults = findings.filter(({ severity }) => severity === "fault");
-      const lines = [...renderFindings(faults), ...renderPlanned(plannedSteps(plan))];
+      const lines = [...renderFindings(briefFindings(faults)), ...renderPlanned(plannedSteps(plan))];
       if (lines.length > 0) await context.log("info", lines.join("\n"));
       await new ConsentLog(context, record).logLastPlan(controlPlane.accept, plan);
       if (context.awaitsMachines === true) return;

@@ -56,7 +56,11 @@ export async function repair(opened: OpenPart, inputs: JsonObject, context: Reso
   return { inputs, outputs: { ...outputs, ...told }, reasons: [...outcome.reasons, ...explained] };
 }
 
-function runLoop({ part, openNodes, cache }: OpenPart, controlPlane: ControlPlaneDeclaration, context: ResourceContext) {
+function runLoop(
+  { part, openNodes, cache }: OpenPart,
+  controlPlane: ControlPlaneDeclaration,
+  context: ResourceContext,
+) {
   const isWhole = part.declares === undefined;
   return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
     const record = context.openRecord(clock);

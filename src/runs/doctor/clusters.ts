@@ -1,12 +1,12 @@
 // Observes and diagnoses the clusters for `quorate doctor`. A declared etcd is observed with its declaration, as in `up`. Any other is
 // discovered first.
 
+import { observeInstalled } from "../../control-plane/converge/discover";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { DiscoveredEtcd } from "../../control-plane/discover/etcd";
-import { eventsUnit, reportEventsCluster } from "../../control-plane/discover/events-cluster";
-import { unlistedNodes } from "../../control-plane/discover/left-out";
+import { reportEventsCluster } from "../../control-plane/discover/events-cluster";
+import { notAMember, unlistedNodes } from "../../control-plane/discover/left-out";
 import { type ControlPlaneWithRoles, rolesOf } from "../../control-plane/discover/roles";
-import { discoverInstalledServices, servicesToProbe } from "../../control-plane/discover/services";
 import { diagnoseNodes, withPlanAdvice } from "../../control-plane/doctor/diagnose";
 import { findFileFaults } from "../../control-plane/doctor/file-findings";
 import { isBare } from "../../control-plane/doctor/findings";
@@ -22,15 +22,13 @@ import { type Service, serviceOf } from "../../control-plane/text/service";
 import { type Advice, advice, maskAdvice, quorate } from "../../core/advice";
 import { type Finding, fault, hasFault, note, shellDeniedCode } from "../../core/finding";
 import { pendingCode } from "../../core/inconclusive-codes";
-import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { isAboutData, type Situation, unfinishedRestoreCode } from "../../core/next-step";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { findDisagreements } from "../../etcd/disagreements";
 import { answered } from "../../etcd/observation";
 import { resolveMembers } from "../../etcd/settings";
-import { isKubelet } from "../../nodes/declaration";
-import { type NodeObservation, observedNode, seen, valueIn } from "../../nodes/observation";
+import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import type { RecordedControlPlane } from "../../stack/recorded-control-plane";
 import { checkDiscoveredRecovery } from "../discovered-recovery";
 import { BackupKeySearch } from "../open/backup-keys";
@@ -91,7 +89,11 @@ async function examineDeclared(
   // doctor judges the manifests and certificates on the nodes by their own rules, and a declared restore is not a fault.
   const { certificates, etcd, ...rest } = controlPlane;
   const declared = { ...rest, probeTimeoutSeconds, etcd: etcd && { ...etcd, restore: undefined } };
-  const { watched, observed } = await observeDeclared({ ...declared, ...knownFields({ certificates }) }, wish, sign);
+  const { watched, observed } = await observeInstalled(
+    { ...declared, ...knownFields({ certificates }) },
+    nodeObserver(sign),
+    wish,
+  );
   const observations = withoutRetired(declared, observed);
   const keys = new BackupKeySearch(controlPlane, process.env);
   await keys.update(observations);
@@ -129,31 +131,6 @@ async function examineDeclared(
       return { ...check, obstacles: check.obstacles.map(masked) };
     },
   };
-}
-
-/** A stack without a kubelet may declare only etcd. `watched` then also has the control-plane services that the nodes run. */
-async function observeDeclared(declared: ControlPlaneDeclaration, wish: ObserveOptions, sign?: WaitingSign) {
-  const hasKubelet = Object.values(declared.nodes).some(({ services }) => Object.keys(services).some(isKubelet));
-  const more = hasKubelet ? { [eventsUnit]: { manager: "systemd", state: "running" } as const } : servicesToProbe({});
-  // A monit process of the same name would hide etcd's unit from the check of the declared files.
-  const isUseful = ([name]: [string, unknown]): boolean => name !== "etcd" || declared.etcd?.runner.kind !== "systemd";
-  const probed = mapValues(declared.nodes, (node) => ({
-    ...node,
-    staticPods: {},
-    services: { ...Object.fromEntries(Object.entries(more).filter(isUseful)), ...node.services },
-  }));
-  const all = await nodeObserver(sign)({ ...declared, nodes: probed }, wish);
-  if (hasKubelet) return { watched: declared, observed: all };
-  const nodes = mapValues(declared.nodes, (node, name) => ({
-    ...node,
-    services: { ...discoverInstalledServices(all.filter((own) => own.node === name)), ...node.services },
-  }));
-  const observed = all.map((own) => {
-    const services = nodes[own.node]?.services;
-    if (own.kind !== "observed" || own.services.kind !== "seen" || services === undefined) return own;
-    return { ...own, services: seen(own.services.value.filter(({ name }) => name === eventsUnit || name in services)) };
-  });
-  return { watched: { ...declared, nodes }, observed };
 }
 
 function disagreementNotes(
@@ -212,13 +189,6 @@ async function examineUndeclared(
         ? recoveryNotChecked("this stack does not declare etcd")
         : checkDiscoveredRecovery(discovered),
   };
-}
-
-function notAMember(node: string): Finding {
-  return fault("etcd-not-a-member", node, "etcd is installed, but this node is not a member of the cluster", {
-    about: "etcd",
-    nextStep: advice`if a restore is unfinished, run its command again; if the cluster has gone on without this node, stop its etcd and remove its data; to add it, declare its member and run ${quorate("up")}`,
-  });
 }
 
 function findCauses(

@@ -11,6 +11,7 @@ import { type Finding, fault } from "../../core/finding";
 import { blockerSentence } from "../../core/finding-text";
 import { type JsonObject, mapValues, objectAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
+import { shortenMessage } from "../../core/shorten-message";
 import { containersOf, type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { manifestOf } from "../../nodes/plan/drift";
 import { podEvidence } from "../../nodes/plan/pod-health";
@@ -73,7 +74,7 @@ export function problemsOf({ certificates }: ControlPlaneDeclaration, plan: Plan
   return [
     ...blockers.map(({ message }) => message),
     ...drifts.filter(isCause).map((drift) => `${drift.node}: ${driftFinding(drift).cause}`),
-    ...pods.map(({ finding: { where, about } }) => `${where}: ${about} does not work`),
+    ...pods.map(({ finding: { where, about, cause } }) => `${where}: ${about} does not work: ${shortenMessage(cause)}`),
     ...unwrittenFiles(plan),
     // Only an update records an adoption.
     ...accepted.filter(isUnrecordedAdoption).map(({ id }) => `the adoption ${id} is not recorded yet`),
@@ -82,7 +83,7 @@ export function problemsOf({ certificates }: ControlPlaneDeclaration, plan: Plan
 
 /** No input shows that a backup's files are missing. */
 function unwrittenFiles({ steps }: Plan): readonly string[] {
-  return steps.filter(({ kind }) => kind === "deliverPki").map(({ node }) => `${node} lacks files from the backup`);
+  return steps.flatMap(({ kind, node }) => (kind === "deliverPki" ? `${node} lacks files from the backup` : []));
 }
 
 /** Returns the same problems as `reasonsOf`, but as findings and without the blockers. For a pod, `cause` is its container's error. */
@@ -101,7 +102,9 @@ const unhealthyKinds: readonly Drift["kind"][] = [
   "etcd-alarm",
 ];
 
-function unhealthyDrifts({ drifts }: Pick<Plan, "drifts">): readonly { readonly reason: string; readonly finding: Finding }[] {
+function unhealthyDrifts({
+  drifts,
+}: Pick<Plan, "drifts">): readonly { readonly reason: string; readonly finding: Finding }[] {
   return drifts.flatMap((drift) => {
     const { kind, node } = drift;
     if (drift.kind === "pod-not-running")

@@ -1,6 +1,6 @@
 # The files of the simulated nodes. For a real cluster, `quorate init` writes this directory, with the keys' fingerprints too.
 common:
-  /etc/containerd/config.toml: { kind: configuration, services: [containerd] }
+  /etc/crictl.yaml: { kind: configuration }
 nodes:
   cp-0: {}
   cp-1: {}

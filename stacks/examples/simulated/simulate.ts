@@ -1,7 +1,7 @@
 // `npm run simulate [FAULT...]`: breaks the simulated control plane in this directory. The first run creates the nodes and the stack.
 
 import { spawnSync } from "node:child_process";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { packageRoot } from "../../../src/core/package-root";
 import { quoteWord } from "../../../src/core/quote";
@@ -59,8 +59,12 @@ function quorate(...args: readonly string[]): void {
 
 /** Creates healthy nodes, and a stack that has adopted them. */
 function create(): void {
-  for (const path of [state, join(__dirname, "Pulumi.dev.yaml")]) rmSync(path, { recursive: true, force: true });
-  createWorldFile(world, createWorld(kubeadmTopology(kubeadmNodes(3)), "example"));
+  for (const old of [state, join(__dirname, "Pulumi.dev.yaml")]) rmSync(old, { recursive: true, force: true });
+  const nodes = kubeadmNodes(3);
+  const path = "/etc/crictl.yaml";
+  const text = readFileSync(join(__dirname, "../../demo/files/common", path), "utf8");
+  const files = nodes.map(({ name }): Fault => ({ kind: "file-written", node: name, path, text }));
+  createWorldFile(world, files.reduce(injectFault, createWorld(kubeadmTopology(nodes), "example")));
   quorate("stack", "init", "dev");
   quorate("config", "set", "backupRecipient", "age1simulated");
   quorate("up", "--yes", "--skip-preview");
