@@ -38,6 +38,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "etcdAcceptedCluster",
   "etcdLastRestore",
   "etcdLastPeerUrls",
+  "problems",
 ]) {}
 
 /** The inputs of a ControlPlane. */
@@ -136,6 +137,8 @@ export interface ControlPlaneOutputs {
   readonly etcdLastRestore: pulumi.Output<string | undefined>;
   /** The peer URLs of the etcd voters when `etcdLastRevision` was recorded. */
   readonly etcdLastPeerUrls: pulumi.Output<readonly string[] | undefined>;
+  /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
+  readonly problems: pulumi.Output<readonly string[] | undefined>;
 }
 
 /** One static pod on one node, outside a declared control plane, such as kube-vip or haproxy. */
@@ -152,6 +155,7 @@ export class StaticPod extends resourceClass<StaticPodArgs, StaticPodOutputs>("S
   "containerStartTimeoutSeconds",
   "status",
   "lastApplied",
+  "problems",
 ]) {}
 
 /** The inputs of a StaticPod. */
@@ -204,6 +208,8 @@ export interface StaticPodOutputs {
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
   /** What up last applied, by node and by pod or file: image versions, and digests that tell an edit from a change on the node. */
   readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
+  /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
+  readonly problems: pulumi.Output<readonly string[] | undefined>;
 }
 
 /** One systemd unit or monit process on one node, outside a declared control plane. */
@@ -215,6 +221,7 @@ export class NodeService extends resourceClass<NodeServiceArgs, NodeServiceOutpu
   "accept",
   "ignoreChanges",
   "status",
+  "problems",
 ]) {}
 
 /** The inputs of a NodeService. */
@@ -249,6 +256,8 @@ export interface NodeServiceOutputs {
   readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** The current state of each node, by name. */
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
+  /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
+  readonly problems: pulumi.Output<readonly string[] | undefined>;
 }
 
 /** Routine backups: an etcd snapshot and the certificates and keys of every node. Preview shows when the newest verified backup is too old; up takes a backup, verifies it, and removes the oldest backups beyond `keep`. */
@@ -262,6 +271,7 @@ export class ControlPlaneBackup extends resourceClass<ControlPlaneBackupArgs, Co
   "extraPaths",
   "passphrase",
   "newest",
+  "problems",
 ]) {}
 
 /** The inputs of a ControlPlaneBackup. */
@@ -304,6 +314,8 @@ export interface ControlPlaneBackupOutputs {
   readonly passphrase: pulumi.Output<string | undefined>;
   /** The newest verified backup. Unset if there is none. */
   readonly newest: pulumi.Output<NewestBackup | undefined>;
+  /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
+  readonly problems: pulumi.Output<readonly string[] | undefined>;
 }
 
 /** The recovery inventory of a kubespray site, with its variables, preparation playbook, command and proof. Preview shows which rules the inventory meets or why it cannot be written, and reports when the files on disk no longer meet the rules. */
@@ -342,6 +354,7 @@ export class RecoveryInventory extends resourceClass<RecoveryInventoryArgs, Reco
   "command",
   "digest",
   "ansibleRequirement",
+  "problems",
 ]) {}
 
 /** The inputs of a RecoveryInventory. */
@@ -472,6 +485,8 @@ export interface RecoveryInventoryOutputs {
   readonly digest: pulumi.Output<string>;
   /** The pip requirement for an Ansible version that the kubespray tag supports, such as `ansible-core>=2.18.0,<2.19.0`. */
   readonly ansibleRequirement: pulumi.Output<string>;
+  /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
+  readonly problems: pulumi.Output<readonly string[] | undefined>;
 }
 
 /** A BOSH deployment in which every instance must run unless an operator stopped it. Preview shows the problems of each instance; up repairs them, least disruptive remedy first. */
@@ -490,6 +505,7 @@ export class BoshDeployment extends resourceClass<BoshDeploymentArgs, BoshDeploy
   "putOff",
   "handover",
   "recoveredOutage",
+  "problems",
 ]) {}
 
 /** The inputs of a BoshDeployment. */
@@ -544,6 +560,8 @@ export interface BoshDeploymentOutputs {
   readonly handover: pulumi.Output<string | undefined>;
   /** The name of the last outage that was recovered. Unset if there was none. */
   readonly recoveredOutage: pulumi.Output<string | undefined>;
+  /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
+  readonly problems: pulumi.Output<readonly string[] | undefined>;
 }
 
 /** The resurrector of a BOSH director: whether it is on, and its rules. A pause left over from an interrupted repair counts as drift. */
@@ -553,6 +571,7 @@ export class BoshResurrection extends resourceClass<BoshResurrectionArgs, BoshRe
   "configs",
   "deployments",
   "configNames",
+  "problems",
 ]) {
   constructor(name: string, args: BoshResurrectionArgs = {}, options?: pulumi.CustomResourceOptions) {
     super(name, args, options);
@@ -583,6 +602,8 @@ export interface BoshResurrectionOutputs {
   readonly deployments: pulumi.Output<readonly string[]>;
   /** The names of the declared configs. */
   readonly configNames: pulumi.Output<readonly string[]>;
+  /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
+  readonly problems: pulumi.Output<readonly string[] | undefined>;
 }
 
 /** The availability rules of a Cloud Foundry installation. Changes nothing; preview shows which rules are violated. */
@@ -598,6 +619,7 @@ export class Foundation extends resourceClass<FoundationArgs, FoundationOutputs>
   "cells",
   "mandatory",
   "findings",
+  "problems",
 ]) {}
 
 /** The inputs of a Foundation. */
@@ -648,6 +670,8 @@ export interface FoundationOutputs {
   readonly mandatory: pulumi.Output<readonly ("external-load-balancer" | "blobstore" | "zone-count" | "instance-counts" | "zone-spread" | "cell-capacity" | "cell-scale-up" | "resurrector" | "singletons" | "quorum-spread")[]>;
   /** The violated rules, one message each, mandatory rules first. */
   readonly findings: pulumi.Output<readonly string[]>;
+  /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
+  readonly problems: pulumi.Output<readonly string[] | undefined>;
 }
 
 /** One node of a control plane. */

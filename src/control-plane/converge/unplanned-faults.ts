@@ -120,5 +120,8 @@ function isIntended({ kind, where, about, path }: Finding, last: LastPlan): bool
   if (!["manifest-missing", "no-manifests", "node-bare"].includes(kind)) return false;
   const pod = kind === "manifest-missing" ? about : "kube-apiserver";
   const hosts = Object.keys(podNames).filter((node) => podNames[node]?.some((name) => name === pod));
-  return hosts.length > 0 && !hosts.includes(where);
+  // The simulated worlds of earlier releases have only the pods that their stacks declare.
+  const isOldWorld =
+    controlPlane.nodes[where]?.access.kind === "simulated" && podNames[where]?.includes("kube-apiserver") === true;
+  return (hosts.length > 0 || isOldWorld) && !hosts.includes(where);
 }
