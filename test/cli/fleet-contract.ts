@@ -88,7 +88,7 @@ export function fleetContract(engine: "embedded" | "pulumi"): void {
     }
     const { nodes } = openWorldFile(site.worldOf("a")).read();
     expect(JSON.stringify(nodes["cp-1"]?.manifests)).not.to.contain("kube-schedulerrrr");
-    expect((await run("preview", "-s", "a")).stdout).to.contain("(manifest-unproven)");
+    expect((await run("preview", "-s", "a")).stdout).to.contain("(file-rejected)");
     expect((await run("preview", "-s", "a", "--node", "cp-1")).stdout).to.match(/1\. cp-1: write \S+kube-scheduler/);
     await inject("a", { kind: "power-lost", node: "cp-1" });
     expect(await text(4, "up", "--yes")).to.contain("2 clusters skipped");

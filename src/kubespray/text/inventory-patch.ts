@@ -91,7 +91,8 @@ function hasEdits(
   };
   try {
     // guard: patch-with-other-edits
-    return describe(after, []) === describe(before, edits);
+    if (describe(after, []) !== describe(before, edits)) return false;
+    return true;
   } catch (error) {
     if (!isRecoveryError(error)) throw error;
     return false;
