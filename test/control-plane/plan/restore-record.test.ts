@@ -116,19 +116,24 @@ describe("the record of a restore", () => {
     const replacesClusters = [observations[0].etcd.value.status.value.clusterId];
     const restore = { name: "night", source: { ...source, replacesClusters } };
     const planned = plan(observations, { controlPlane: withRestore(controlPlane, restore), request: "data" });
-    const after = (...steps) => {
+    const stoppedBy = (...steps) => {
       const stops = new UndoneStops();
       for (const [kind, node] of steps) stops.noteStep({ kind, node });
       return stops.check(planned, observations)?.reason;
     };
     const [one, two] = names.map((node) => ["etcdStopMember", node]);
-    expect([after(one, two), after(["etcdStopWriters", "cp-0"])]).to.deep.equal(["run-overtaken", "run-overtaken"]);
+    expect([stoppedBy(one, two), stoppedBy(["etcdStopWriters", "cp-0"])]).to.deep.equal([
+      "run-overtaken",
+      "run-overtaken",
+    ]);
     const late = new UndoneStops();
     late.noteStep({ kind: "etcdStopWriters", node: "cp-0" });
     const parked = observe([{ kind: "manifest-removed", node: "cp-0", fileName: "kube-apiserver.yaml" }]);
     expect(late.check(planned, parked), "a container that is still listed").to.equal(undefined);
     // A reboot starts a single member, and the cluster has served all the time.
-    expect([after(), after(one), after(one, two, ["etcdStartMember", "cp-1"])]).to.deep.equal(Array(3).fill(undefined));
+    expect([stoppedBy(), stoppedBy(one), stoppedBy(one, two, ["etcdStartMember", "cp-1"])]).to.deep.equal(
+      Array(3).fill(undefined),
+    );
   });
 
   it("is not trusted if it is damaged or has another version", () => {
