@@ -7,23 +7,32 @@ import { type KubeadmLab, waitUntil } from "./lab";
 import { type CommandEnd, expectExit, Project, type RunningCommand } from "./project";
 
 export class AdoptedCluster {
-  private readonly project = new Project("prod");
-  private readonly keyFile = path.join(this.project.folder, "key.txt");
+  private readonly keyFile: string;
   private readonly kubeconfigs = new Map<string, string>();
-  readonly directory = path.join(this.project.folder, "site");
-  readonly stateDirectory = path.join(this.project.folder, "state");
+  readonly directory: string;
+  readonly stateDirectory: string;
+  /** The copy of the project in which commands run. All copies share one state. */
+  checkout = "site";
 
-  private constructor(private readonly lab: KubeadmLab) {}
+  private constructor(
+    private readonly lab: KubeadmLab,
+    private readonly project: Project,
+  ) {
+    this.keyFile = path.join(project.folder, "key.txt");
+    this.directory = path.join(project.folder, "site");
+    this.stateDirectory = path.join(project.folder, "state");
+  }
 
-  static async of(lab: KubeadmLab): Promise<AdoptedCluster> {
-    const cluster = new AdoptedCluster(lab);
-    await cluster.adopt();
+  /** Adopts the lab, unless `folder` already has its project. */
+  static async of(lab: KubeadmLab, folder?: string): Promise<AdoptedCluster> {
+    const cluster = new AdoptedCluster(lab, new Project("prod", folder));
+    for (const host of lab.hosts) cluster.kubeconfigs.set(host.name, await host.run("cat /etc/kubernetes/admin.conf"));
+    if (!fs.existsSync(cluster.directory)) await cluster.adopt();
     return cluster;
   }
 
   private async adopt(): Promise<void> {
     const { hosts, sshConfig } = this.lab;
-    for (const host of hosts) this.kubeconfigs.set(host.name, await host.run("cat /etc/kubernetes/admin.conf"));
     const nodes = hosts.flatMap(({ name }) => ["--node", `${name}=root@${name}`]);
     const backups = ["--backup-to", path.join(this.project.folder, "backups"), "--backup-key", this.keyFile];
     // `init` does not verify a cluster with a pod that has just restarted and is not ready yet.
@@ -43,7 +52,7 @@ export class AdoptedCluster {
   }
 
   start(...args: readonly string[]): RunningCommand {
-    const place = args[0] === "explain" ? [] : ["--cwd", "site"];
+    const place = args[0] === "explain" ? [] : ["--cwd", this.checkout];
     return this.project.start([...args, ...place], { QUORATE_AGE_IDENTITY_FILE: this.keyFile });
   }
 

@@ -31,7 +31,7 @@ export interface KubeadmLab extends Site {
   /** Waits until every running host reports all running nodes and their control-plane pods as Ready. Default: `hosts`. */
   waitHealthy(hosts?: readonly LabHost[]): Promise<void>;
   /** Restores the lab's initial state. This takes about as long as starting the control plane. */
-  reset(): Promise<void>;
+  reset(afterBoot?: SavedCluster["afterBoot"]): Promise<void>;
 }
 
 /** A control plane as in production: behind a virtual address, and with a worker that runs a workload. */
@@ -44,6 +44,14 @@ interface KubeadmOptions {
   readonly externalEtcd?: true;
   /** Default: QUORATE_TEST_KUBERNETES, or else "1.37". */
   readonly release?: KubernetesRelease;
+  /** Boots these saved disks instead of setting up a cluster. */
+  readonly from?: SavedCluster;
+}
+
+interface SavedCluster {
+  readonly directory: string;
+  /** Runs for each control-plane node while its pods start. */
+  afterBoot?(host: LabHost): Promise<void> | undefined;
 }
 
 /** The directory of the etcd tools, for tests only. The kubeadm packages have none, so Quorate must work without them. */
@@ -113,7 +121,7 @@ export async function openKubeadmLab(
     const [etcdHost, worker] = ["etcd-0", "worker-0"].map((name) => site.hosts.find((host) => host.name === name));
     const lifelike = worker && { worker, virtualAddress: `${site.subnet}.200` };
     const lab = kubeadmLab({ ...site, hosts }, spares, release, etcdHost, lifelike);
-    await startCluster(lab, site.hosts, lifelike);
+    await (options.from ? bootSaved(lab, site.hosts, options.from) : startCluster(lab, site.hosts, lifelike));
     await Promise.all(lab.spares.map((host) => host.powerOff()));
     return lab;
   } catch (error) {
@@ -132,17 +140,20 @@ async function startCluster(
   const labs = process.env.QUORATE_TEST_LABS;
   const shape = [release, hosts.length, spares.length, machines.length, lab.subnet, ...(lifelike ? ["lifelike"] : [])];
   const saved = labs && join(labs, shape.join("-"));
-  if (saved && Date.now() - (statSync(saved, { throwIfNoEntry: false })?.mtimeMs ?? 0) < savedClusterLifetimeMs) {
-    await Promise.all(machines.map((host) => host.powerOff()));
-    await loadDisks(machines, saved);
-    await lab.snapshot();
-    return lab.reset();
-  }
+  if (saved && Date.now() - (statSync(saved, { throwIfNoEntry: false })?.mtimeMs ?? 0) < savedClusterLifetimeMs)
+    return bootSaved(lab, machines, { directory: saved });
   const isProductionLike = lifelike !== undefined || (hosts.length === 3 && release !== "1.33");
   await formCluster({ release, hosts, spares, etcdHost, isProductionLike, lifelike });
   await lab.waitHealthy();
   await lab.snapshot();
   if (saved) await saveDisks(machines, "snapshot", saved);
+}
+
+async function bootSaved(lab: KubeadmLab, machines: readonly LabHost[], saved: SavedCluster): Promise<void> {
+  await Promise.all(machines.map((host) => host.powerOff()));
+  await loadDisks(machines, saved.directory);
+  await lab.snapshot();
+  await lab.reset(saved.afterBoot);
 }
 
 function kubeadmLab(
@@ -176,9 +187,10 @@ function kubeadmLab(
         everyMs: 1000,
       });
   };
-  const reset = async (): Promise<void> => {
+  const reset: KubeadmLab["reset"] = async (afterBoot) => {
     const sinceMs = Date.now();
     await site.restore();
+    for (const host of site.hosts) await afterBoot?.(host);
     await Promise.all(spares.map((host) => host.powerOff()));
     // The restored data still says that everything is Ready, although the new processes must first take over the old leases.
     const leases = ["kube-system kube-controller-manager", "kube-system kube-scheduler"];

@@ -38,13 +38,16 @@ export function logCommand(text: string): void {
 
 /** A project with one stack and its own state. */
 export class Project {
-  readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-project-"));
-  readonly environment = {
-    PULUMI_BACKEND_URL: `file://${this.folder}/state`,
-    PULUMI_CONFIG_PASSPHRASE: testPassphrase,
-  };
+  readonly environment: { readonly PULUMI_BACKEND_URL: string; readonly PULUMI_CONFIG_PASSPHRASE: string };
 
-  constructor(readonly stack: string) {
+  /** A `folder` that already has a project is used as it is. */
+  constructor(
+    readonly stack: string,
+    readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-project-")),
+  ) {
+    this.environment = { PULUMI_BACKEND_URL: `file://${folder}/state`, PULUMI_CONFIG_PASSPHRASE: testPassphrase };
+    if (fs.existsSync(path.join(folder, "state"))) return;
+    fs.mkdirSync(folder, { recursive: true });
     for (const name of ["node_modules", "dist", "src"])
       fs.symlinkSync(path.join(repository, name), path.join(this.folder, name));
     for (const name of ["Pulumi.yaml", "package.json", "tsconfig.json"])

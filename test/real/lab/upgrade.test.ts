@@ -9,8 +9,8 @@ import { declare } from "./etcd-project";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
+import { declareImages, kubernetesAt, provideRelease, newerRelease as release } from "./upgrade";
 
-const release = "1.34.3";
 const manifests = "/etc/kubernetes/manifests";
 const kubeadmConfig = "/etc/kubernetes-kubeadm.yaml";
 
@@ -63,31 +63,9 @@ describe("a real kubeadm node that is changed on purpose", function () {
     expect(await lab.etcdctl("get /registry/secrets/default/payroll | grep -ac k8s:enc:aescbc", host)).to.equal("1");
   }
 
-  /** Puts the newer kubeadm and its images on the node. */
-  async function provideRelease(context: Mocha.Context): Promise<void> {
-    const built = labOrSkip<Built>(context, await buildUpgrade(release));
-    for (const name of fs.readdirSync(built.directory)) {
-      fs.copyFileSync(path.join(built.directory, name), path.join(host.diskDirectory, "root", name));
-      if (name.endsWith(".tar")) await host.run(`ctr -n k8s.io images import /root/${name} && rm /root/${name}`);
-    }
-    // The lab has no registry.
-    await host.run("echo '127.0.0.1 registry.k8s.io dl.k8s.io' >> /etc/hosts");
-  }
-
-  function declareImages(tags: Readonly<Record<string, string>>): void {
-    const stacks = path.join(project.folder, "stacks");
-    for (const name of fs.readdirSync(stacks, { recursive: true, encoding: "utf8" })) {
-      const tag = name.endsWith(".yaml") ? tags[path.basename(name, ".yaml")] : undefined;
-      if (tag === undefined) continue;
-      const file = path.join(stacks, name);
-      fs.writeFileSync(file, fs.readFileSync(file, "utf8").replace(/(image: \S+:)\S+/, `$1${tag}`));
-    }
-  }
-  const kubernetesAt = (tag: string) => ({
-    "kube-apiserver": tag,
-    "kube-controller-manager": tag,
-    "kube-scheduler": tag,
-  });
+  const provideUpgrade = async (context: Mocha.Context): Promise<void> =>
+    provideRelease(host, labOrSkip<Built>(context, await buildUpgrade(release)).directory);
+  const stacks = (): string => path.join(project.folder, "stacks");
 
   it("keeps encryption at rest, repairs the scheduler, and puts the flag back once it is declared", async () => {
     await encryptPayroll();
@@ -120,7 +98,7 @@ describe("a real kubeadm node that is changed on purpose", function () {
   });
 
   it("is not downgraded after an upgrade with kubeadm", async function () {
-    await provideRelease(this);
+    await provideUpgrade(this);
     await host.run(`sed 's/^kubernetesVersion: .*/kubernetesVersion: v${release}/' ${kubeadmConfig} > /root/new.yaml
 /root/kubeadm init phase etcd local --config /root/new.yaml
 /root/kubeadm init phase control-plane all --config /root/new.yaml`);
@@ -154,15 +132,15 @@ describe("a real kubeadm node that is changed on purpose", function () {
   });
 
   it("is upgraded as declared: snapshot, etcd, API server, then the other components", async function () {
-    await provideRelease(this);
+    await provideUpgrade(this);
     await writeKeysThrough(lab.etcdctl, host, 200);
     const keys = await keysDigestOf(lab.etcdctl, host);
     const before = await sumOf("*");
-    declareImages({ etcd: "3.6.5-0", ...kubernetesAt("v1.35.0") });
+    declareImages(stacks(), { etcd: "3.6.5-0", ...kubernetesAt("v1.35.0") });
     expect(expectExit(await project.up(), 3)).to.contain("upgrade-skips-minor");
     expect(await sumOf("*")).to.equal(before);
 
-    declareImages(kubernetesAt(`v${release}`));
+    declareImages(stacks(), kubernetesAt(`v${release}`));
     expect((await project.preview()).output).not.to.contain("could not check the kubelet's version skew");
     expectExit(await project.up(), 0);
     const written = await host.run(`ls -1tr /var/lib/etcd-snapshots/*.db ${manifests}/*.yaml`);

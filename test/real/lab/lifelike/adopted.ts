@@ -5,9 +5,19 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { AdoptedCluster } from "../adopted-cluster";
 import { signCertificates } from "../kubeadm-etcd";
+import type { KubernetesRelease } from "../kubeadm-releases";
 import { type LabHost, type LifelikeLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "../lab";
 import { logCommand } from "../project";
 import { Witness } from "../witness/witness";
+
+/** Continues with the disks and the project of an earlier run. */
+interface Resumption {
+  readonly release: KubernetesRelease;
+  readonly projectFolder: string;
+  /** Fills `projectFolder`, and returns the directory of the saved disks, if there are any. */
+  restore(): string | undefined;
+  afterBoot(host: LabHost): Promise<void> | undefined;
+}
 
 /** Opens the lab in the hooks of the calling `describe`. One witness sees all of its tests, so each needs the earlier ones to pass. */
 export class AdoptedLifelikeLab {
@@ -15,14 +25,16 @@ export class AdoptedLifelikeLab {
   cluster!: AdoptedCluster;
   witness!: Witness;
 
-  constructor(nodes: 1 | 3) {
+  constructor(nodes: 1 | 3, resumption?: Resumption) {
     const site = this;
     let hasFailed = false;
     before(async function () {
       this.timeout(openTimeoutMs);
-      site.lab = labOrSkip(this, await openKubeadmLab({ nodes, lifelike: true }));
+      const saved = resumption?.restore();
+      const from = saved === undefined ? undefined : { directory: saved, afterBoot: resumption.afterBoot };
+      site.lab = labOrSkip(this, await openKubeadmLab({ nodes, lifelike: true, from, release: resumption?.release }));
       site.witness = await Witness.start(site.lab);
-      site.cluster = await AdoptedCluster.of(site.lab);
+      site.cluster = await AdoptedCluster.of(site.lab, resumption?.projectFolder);
     });
     beforeEach(function () {
       if (hasFailed) throw new Error("an earlier test has left the cluster in an unknown state");

@@ -49,7 +49,7 @@ const deniedUsers = ["anonymous", "intern", "contractor"];
 export class Witness {
   private readonly id = randomBytes(4).toString("hex");
   private readonly endpoint: string;
-  private readonly recording: Promise<unknown>;
+  private recording: Promise<unknown>;
   private readonly seenHarms: Complaint[] = [];
   private writes: readonly Write[] = [];
   private writesSent = 0;
@@ -62,6 +62,11 @@ export class Witness {
     private readonly containers: readonly string[],
   ) {
     this.endpoint = endpointOf(scene);
+    this.record();
+  }
+
+  private record(): void {
+    this.isStopped = false;
     const samples = [() => this.write(), () => this.askService(), () => this.askDenied(this.endpoint)];
     this.recording = Promise.all(samples.map((sample) => this.repeat(sample)));
   }
@@ -90,6 +95,13 @@ export class Witness {
   async stop(): Promise<void> {
     this.isStopped = true;
     await this.recording;
+  }
+
+  /** Takes no samples during an action that freezes the lab. */
+  async whilePaused(action: () => Promise<void>): Promise<void> {
+    await this.stop();
+    await action();
+    this.record();
   }
 
   /** Allows the loss of the writes from this time until now. Call it after a restore to that time. Returns their number. */
