@@ -1,8 +1,12 @@
 // Recognises a pod between two crashes. It runs and may even be ready, so only its previous container shows the fault.
 
+import { durationText } from "../core/duration";
+import { type Finding, note } from "../core/finding";
 import { isRoutineLine } from "../core/last-error";
+import { shortenMessage } from "../core/shorten-message";
 import type { ContainerObservation } from "./container-observation";
 import { containersOf, type ObservedNode, valueIn } from "./observation";
+import { controlPlaneComponents } from "./pod";
 
 /** A container that was stopped by a signal or a reboot did not choose its last log line. */
 const stoppedCodes: readonly number[] = [0, 137, 143];
@@ -11,6 +15,11 @@ const restartsMin = 2;
 
 /** A component that crashes as leader has first waited for the old lease to expire. */
 const lifetimeSecondsMax = 50;
+
+/** A single failure after a longer run is history. */
+const slowLifetimeSecondsMax = 3600;
+
+export const slowCrashKind = "pod-crashed-recently";
 
 /** A container has overcome the fault once it has run this much longer than the previous one. */
 const marginSeconds = 10;
@@ -32,6 +41,25 @@ export function isAboutOthers(text: string): boolean {
 
 /** Returns the container that crashed before the running one, until the running one has outlived it. */
 export function findPreviousCrash(node: ObservedNode, pod: string): ContainerObservation | undefined {
+  const crash = lastCrash(node, pod);
+  return crash !== undefined && crash.lifetimeSeconds <= lifetimeSecondsMax ? crash.previous : undefined;
+}
+
+/** Returns a note for each pod that crashed after a longer run. It works now, and a run cannot wait to see whether it crashes again. */
+export function noteSlowCrashes(node: ObservedNode): readonly Finding[] {
+  return ["etcd", ...controlPlaneComponents].flatMap((pod) => {
+    const { previous, lifetimeSeconds = 0 } = lastCrash(node, pod) ?? {};
+    if (lifetimeSeconds <= lifetimeSecondsMax || lifetimeSeconds > slowLifetimeSecondsMax) return [];
+    const cause = `${pod} may be crash-looping: its previous container failed after ${durationText(lifetimeSeconds)}`;
+    return note(slowCrashKind, node.node, cause, {
+      about: pod,
+      evidence: shortenMessage(previous?.message ?? "").slice(0, 300),
+      nextStep: `run \`crictl ps -a --name ${pod}\` on ${node.node} to see whether it restarts again`,
+    });
+  });
+}
+
+function lastCrash(node: ObservedNode, pod: string) {
   const [newest, ...older] = containersOf(node, pod) ?? [];
   const nowSeconds = valueIn(node.host)?.timeSeconds;
   const { state, name, restartCount = 0, startedAtSeconds = 0 } = newest ?? {};
@@ -46,5 +74,5 @@ export function findPreviousCrash(node: ObservedNode, pod: string): ContainerObs
     return undefined;
   const lifetimeSeconds = previous.finishedAtSeconds - beganAtSeconds;
   const upSeconds = Math.abs(nowSeconds - startedAtSeconds);
-  return lifetimeSeconds <= lifetimeSecondsMax && upSeconds < lifetimeSeconds + marginSeconds ? previous : undefined;
+  return upSeconds < lifetimeSeconds + marginSeconds ? { previous, lifetimeSeconds } : undefined;
 }

@@ -133,11 +133,26 @@ describe("a pod between two crashes", () => {
 
   it("is healthy once it has outlived the previous container", () => expect(diagnose(nodeWith(28))).to.deep.equal([]));
 
+  it("is a note if the previous container ran for minutes, and does not hold up a run", () => {
+    const server = container("cp-0", "kube-apiserver", { startedAtSeconds: nowSeconds - 5000 });
+    const times = {
+      createdAtSeconds: nowSeconds - 400,
+      startedAtSeconds: nowSeconds - 400,
+      finishedAtSeconds: nowSeconds - 300,
+    };
+    const slowly = (upSeconds: number) => nodeWith(upSeconds, times, [server]);
+    const found = diagnose(slowly(90));
+    expect(found.map(({ kind, severity }) => [kind, severity])).to.deep.equal([["pod-crashed-recently", "note"]]);
+    expect(found[0].evidence).to.contain("no PEM block");
+    expect(findPendingChecks(slowly(90))).to.deep.equal([]);
+    expect(diagnose(slowly(200))).to.deep.equal([]);
+  });
+
   it("is not assumed after a kill, a lost lease, a long run or a restart of the API server", () => {
     const others = [
       { exitCode: 137 },
       { message: "E0102 leaderelection lost" },
-      { startedAtSeconds: nowSeconds - 900 },
+      { startedAtSeconds: nowSeconds - 9000 },
     ];
     for (const previous of others) expect(diagnose(nodeWith(12, previous))).to.deep.equal([]);
     const server = container("cp-0", "kube-apiserver", { startedAtSeconds: nowSeconds - 115 });

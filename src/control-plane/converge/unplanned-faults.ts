@@ -9,6 +9,7 @@ import { apiCheckRequest } from "../../nodes/api/request";
 import { isKubelet } from "../../nodes/declaration";
 import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { controlPlaneComponents } from "../../nodes/pod";
+import { slowCrashKind } from "../../nodes/previous-crash";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { notAMember, unlistedNodes } from "../discover/left-out";
@@ -50,7 +51,7 @@ export async function findUnplannedFaults(last: LastPlan, observe: ObserveNodes)
   const isUnobserved = ({ code = "" }: Finding): boolean =>
     last.controlPlane.etcd === undefined && unobservedCodes.includes(code);
   return (await examine(last, observe))
-    .filter(({ severity, code }) => severity === "fault" && !isInconclusiveCode(code))
+    .filter(({ kind, severity, code }) => kind === slowCrashKind || (severity === "fault" && !isInconclusiveCode(code)))
     .filter((finding) => !isIntended(finding, last))
     .map((finding) => (isAddOn(finding) || isUnobserved(finding) ? { ...finding, severity: "note" } : finding));
 }

@@ -8,6 +8,7 @@ import { isInconclusiveCode, pendingCode } from "../../core/inconclusive-codes";
 import { knownFields } from "../../core/known-fields";
 import { findCrashingPods } from "../../nodes/api/pending";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
+import { noteSlowCrashes } from "../../nodes/previous-crash";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { ControlPlaneWithRoles } from "../discover/roles";
@@ -61,7 +62,7 @@ export function diagnoseNodes(
   const newCa = isReplaced
     ? []
     : newCaFindings(observed, Object.keys(knownCas(controlPlane, history?.lastAuthorities)));
-  const all = [...foldUnderReplacedCa(findings).filter(isOpen), ...newCa];
+  const all = [...foldUnderReplacedCa(findings).filter(isOpen), ...newCa, ...observed.flatMap(noteSlowCrashes)];
   return { livePlan, symptoms: symptoms.filter(isOpen), findings: withoutResetEffects(all, observations) };
 }
 
