@@ -43,6 +43,7 @@ const purposes: Readonly<Record<string, string>> = {
   "@pulumi/pulumi": "The Pulumi SDK, used to write and run programs.",
   bcryptjs: "Checks the etcd password against the users in a snapshot, before a restore.",
   commander: "Parses the command line.",
+  diff: "Writes the patch for a kubespray site's inventory.",
   echarts: "Draws the charts in reports.",
   esbuild: "Compiles TypeScript programs at run time.",
   "google-protobuf": "Encodes the gRPC messages.",

@@ -2,7 +2,6 @@
 // input. So a read of an unhealthy resource sets the output `problems`, and Diff reports that output for as long as it is set.
 
 import type { JsonObject } from "../core/json";
-import type { ResourceState } from "./resource";
 
 export const problemsOutput = "problems";
 
@@ -17,7 +16,9 @@ export function firstReasons(reasons: readonly string[]): readonly string[] {
 }
 
 /** Returns the result of a read with its reasons as an output. */
-export function withProblems(state: ResourceState): ResourceState {
+export function withProblems<State extends { readonly outputs: JsonObject; readonly reasons: readonly string[] }>(
+  state: State,
+): State {
   const { outputs, reasons } = state;
   return reasons.length === 0 ? state : { ...state, outputs: { ...outputs, [problemsOutput]: reasons } };
 }

@@ -5,7 +5,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { parse, stringify } from "yaml";
-import { prepareCapture } from "../../src/cli/capture";
+import { prepareCapture } from "../../src/cli/capture/prepare";
 import { declareNodes } from "../../src/cli/options/nodes";
 import { discoverControlPlane } from "../../src/control-plane/converge/discover";
 import { withBackupFiles } from "../../src/control-plane/discover/backup";

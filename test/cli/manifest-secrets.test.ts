@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { prepareCapture } from "../../src/cli/capture";
+import { prepareCapture } from "../../src/cli/capture/prepare";
 import { declareNodes } from "../../src/cli/options/nodes";
 import { createStack, findStack } from "../../src/engine/stack";
 import { openSecretValues } from "../../src/project/manifest-secrets";

@@ -60,6 +60,11 @@ describe("the program of an up with a preview", function () {
   });
 
   it("runs again after a prompt, and so sees a manifest that was edited meanwhile", async () => {
+    // A plan without steps has no prompt.
+    fs.writeFileSync(
+      manifest(),
+      fs.readFileSync(manifest(), "utf8").replace("- kube-scheduler\n", "$&        - --v=2\n"),
+    );
     const edit = async () => fs.writeFileSync(manifest(), "{");
     const { isTTY, stdin, read } = terminalUser("yes", edit);
     const context = Object.assign(new TestContext(), { cwd, env, stdin, stdout: { isTTY, write: read } });

@@ -9,7 +9,7 @@ import { inputError } from "../../core/errors";
 import { readPackage } from "../../project/npm-files";
 import { writeProject } from "../../project/write-project";
 import { askOrCancel } from "../ask-or-cancel";
-import { type CaptureOptions, prepareCapture } from "../capture";
+import { type CaptureOptions, prepareCapture } from "../capture/prepare";
 import { type CommandContext, hasTerminal, locate, runCommand } from "../context";
 import { nodeArguments } from "../doctor/nodes";
 import { markProjectless } from "../error-hint";

@@ -15,7 +15,7 @@ import { beforePowerOn } from "../../runs/restore/dead-machines";
 import { type Derivation, deriveControlPlane } from "../../runs/restore/derive";
 import { DerivedProject, derivedStack } from "../../runs/restore/derived-project";
 import { openWithConsent } from "../backup/source-consents";
-import { prepareCapture } from "../capture";
+import { prepareCapture } from "../capture/prepare";
 import { ask, type CommandContext, commandName, hasTerminal, locate, requireConsent } from "../context";
 import { nodeArguments, nodesToExamine } from "../doctor/nodes";
 import { markProjectless } from "../error-hint";

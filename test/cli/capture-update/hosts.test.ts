@@ -1,7 +1,7 @@
 // The checks of `quorate capture --update` with the current hosts. test/real/lab/recovered-elsewhere.test.ts runs the whole command.
 
 import { expect } from "chai";
-import { prepareCapture } from "../../../src/cli/capture";
+import { prepareCapture } from "../../../src/cli/capture/prepare";
 import { updateHosts } from "../../../src/cli/capture/update/hosts";
 import { declareNodes } from "../../../src/cli/options/nodes";
 import {

@@ -30,7 +30,7 @@ import { declaredControlPlanes } from "../../../stack/declared-control-planes";
 import { type CommandContext, commandName, confirm, locate, renderResult } from "../../context";
 import { type DeployOptions, preview, runAndRecord } from "../../engine/deploy";
 import type { NodeOptions } from "../../options/nodes";
-import { observeNamedNodes, prepareCapture } from "..";
+import { observeNamedNodes, prepareCapture } from "../prepare";
 import type { UpdateOptions } from "./run";
 
 type HostOptions = UpdateOptions & NodeOptions;
