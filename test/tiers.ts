@@ -43,7 +43,7 @@ export type TierName = (typeof tiers)[number]["name"];
 
 const testFolder = resolve(__dirname);
 
-/** The long tier: searches, rehearsals, long scenarios, repeated builds, fleets and the examples in the docs. */
+/** The long tier: searches, rehearsals, long scenarios, slow commands that prove no guard, repeated builds, fleets and the examples in the docs. */
 export const longFiles: readonly string[] = [
   "simulator/rehearsal/rehearse.test.ts",
   "pages/simulated-pages.test.ts",
@@ -90,6 +90,33 @@ export const longFiles: readonly string[] = [
   "simulator/rehearsal/director-exploration.test.ts",
   "explore.test.ts",
   "etcd/plan/lost-quorum.test.ts",
+  "cli/one-screen.test.ts",
+  "engine/deployment.test.ts",
+  "cli/node-files.test.ts",
+  "cli/example-stack.test.ts",
+  "simulator/drill/planned-drills.test.ts",
+  "cli/up-report.test.ts",
+  "control-plane/plan/changes/live-versions.test.ts",
+  "cli/program-advice.test.ts",
+  "cli/undo/etcd.test.ts",
+  "cli/outage-output.test.ts",
+  "cli/next-step.test.ts",
+  "cli/refusal-text.test.ts",
+  "provider/control-plane-backup.test.ts",
+  "inputs/limits.test.ts",
+  "simulator/drill/etcd-drills.test.ts",
+  "resources/inputs.property.test.ts",
+  "engine/interruption.test.ts",
+  "cli/recoverability.test.ts",
+  "cli/foundation.test.ts",
+  "simulator/rehearsal/roll-back.test.ts",
+  "cli/bad-input.test.ts",
+  "cli/drill.test.ts",
+  "bosh/simulated/practice.test.ts",
+  "simulator/rehearsal/damaged-data.test.ts",
+  "stacks/every-key.test.ts",
+  "cli/command-groups.test.ts",
+  "cli/probe-timeout.test.ts",
 ];
 
 /** Returns the tier of a test file, given its path relative to test/. */
