@@ -28,8 +28,12 @@ export class Life {
   /** `earlier` are the events so far. No repair may take back one of their changes that the cluster's users rely on. */
   async live(event: CampaignEvent, earlier: readonly CampaignEvent[]): Promise<void> {
     const { lab, witness, cluster } = this.site;
-    cluster.checkout = checkouts.first;
     if (!fs.existsSync(this.directoryOf("second"))) this.pull();
+    // The selection is kept outside the project, so a checkpoint lacks it.
+    for (const checkout of [checkouts.second, checkouts.first]) {
+      cluster.checkout = checkout;
+      await cluster.expect(0, "stack", "select", "prod");
+    }
     await this.happen(event);
     await witness.expectSatisfied();
     await lab.waitHealthy();
