@@ -90,7 +90,7 @@ export class Life {
 
   private async capture(): Promise<void> {
     // A pod that has just restarted is adopted once it is ready.
-    const isCaptured = () => this.site.cluster.expect(0, "capture", "--update", "--yes", ...patient);
+    const isCaptured = () => this.site.cluster.expect(0, "capture", "--update", "--yes");
     await waitUntil("the change is captured", isCaptured, { deadlineMs: 120_000, everyMs: 5000 });
   }
 
