@@ -46,6 +46,7 @@ const typed: readonly Typed[] = [
   { printed: "runbook --show-secrets", shows: /member remove/ },
   { printed: "up --stack prod --yes", shows: /repaired .*cp-1; etcd kept quorum/ },
   { printed: "preview --expect-no-changes" },
+  { printed: "preview --json" },
   { printed: "rehearse --stack prod", shows: /All passed\.$/m },
   { printed: "preview --stack …", as: "preview --stack prod" },
   { printed: "history", by: "show 20200101T000000Z", shows: /^\d+T\d+Z +up /m },
