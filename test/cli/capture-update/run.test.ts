@@ -70,19 +70,19 @@ describe("quorate capture --update, on simulated nodes", function () {
     expectWording(expectExit(await update("--yes"), 0));
   });
 
-  it("removes a deleted pod node by node, without showing its password", async () => {
+  it("removes a deleted pod once no node can have it, without showing its password", async () => {
     const container = { name: "agent", image: "registry.k8s.io/pause:3.10", command: ["agent", "--password=hunter22"] };
     const metadata = { name: "agent", namespace: "kube-system" };
     const pod = { apiVersion: "v1", kind: "Pod", metadata, spec: { hostNetwork: true, containers: [container] } };
     const original = Object.keys(allFiles());
     fs.writeFileSync(place("demo/manifests/agent.yaml"), stringify(pod));
     await site.inject({ kind: "unreachable", node: "cp-2", level: "connect", message: "no route" });
-    expect(expectExit(await update("--yes"), 4))
-      .to.include("cp-0, cp-1: agent (removed)")
-      .and.not.include("hunter22");
-    expect(Object.keys(allFiles())).to.have.members([...original, "demo/manifests/cp-2/agent.yaml"]);
+    expect(expectExit(await update("--yes"), 4)).to.include("cp-2 may still have the pod");
+    expect(Object.keys(allFiles())).to.have.members([...original, "demo/manifests/agent.yaml"]);
     await site.inject({ kind: "reachable", node: "cp-2" });
-    expectExit(await update("--yes"), 0);
+    expect(expectExit(await update("--yes"), 0))
+      .to.include("agent (removed)")
+      .and.not.include("hunter22");
     expect(Object.keys(allFiles())).to.have.members(original);
     expect(await plannedWrites()).to.deep.equal([]);
   });
@@ -93,7 +93,7 @@ describe("quorate capture --update, on simulated nodes", function () {
     expectWording(expectExit(await update("--yes"), 0));
   });
 
-  it("writes nothing for a preview, without confirmation, or with options that name nodes", async () => {
+  it("writes nothing for a preview, without confirmation, or with new hosts for a stack without etcd", async () => {
     const original = allFiles();
     await site.inject(ownerEdit("cp-0", "--db-password=hunter2"));
     const output = expectExit(await update("--preview-only", "--json"), 0);
