@@ -15,7 +15,8 @@ trap 'rm -rf "$parts"' EXIT
 cd "$here/$component"
 export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS="-buildvcs=false -mod=readonly"
 
-build() { go build -trimpath -ldflags "$1" -o "$parts/$2" "$3"; }
+# The linker drops the debug information, so the compiler need not spend time on it.
+build() { go build -trimpath -gcflags all=-dwarf=false -ldflags "$1" -o "$parts/$2" "$3"; }
 case $component in
   kubernetes*)
     version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
