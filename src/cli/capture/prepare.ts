@@ -1,4 +1,4 @@
-// Observes the nodes of a capture, refuses those that cannot be declared, and writes the declaration.
+// Observes the nodes of a capture, refuses unsupported nodes, and writes the declaration.
 
 import * as path from "node:path";
 import { systemClock } from "../../adapters/system-clock";

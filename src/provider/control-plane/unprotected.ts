@@ -48,7 +48,7 @@ function gapsOf({ nodes, etcd, certificates, backups, backupPolicy }: ControlPla
   return (Object.keys(gaps) as Gap[]).filter((gap) => isMissing[gap]);
 }
 
-/** Leaves out the nodes on which `capture --update` finds no files: simulated ones, and those that BOSH manages. */
+/** Leaves out the nodes on which `capture --update` finds no files: simulated nodes and BOSH VMs. */
 export function noteUndeclaredFiles(plan: Plan, { nodes, etcd }: ControlPlaneDeclaration): Plan {
   const names = Object.entries(nodes)
     .filter(([, { files, access }]) => files === undefined && (access.kind === "ssh" || access.kind === "local"))
