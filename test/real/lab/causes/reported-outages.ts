@@ -1,44 +1,10 @@
 // Outages from public reports. The faults are modelled on the reports, and were picked by a model that had not read Quorate's source.
 // The scripts are for the one-node 1.33 lab, and use the functions that `runScript` provides.
 
-export interface ReportedOutage {
-  readonly name: string;
-  /** The URL of the report. */
-  readonly source: string;
-  /** Causes the outage. The test touches /root/outage-began first. */
-  readonly make: string;
-  /** Whether the node is power cycled after `make`. */
-  readonly isRebooted?: boolean;
-  /** Succeeds once the outage has begun. */
-  readonly shows: string;
-  /** Succeeds once the outage is over, where the usual health checks cannot tell. */
-  readonly isOver?: string;
-  /** Why `up` alone does not end it. Its printed next step must then do so. */
-  readonly needsNextStep?: string;
-}
+import { askAnonymously, expire, kubectl, podLogs, type ReportedOutage, unitLogs, whileDown } from "./reported-outage";
 
 const encryption = "/etc/kubernetes/enc/enc.yaml";
 const schedulerConfig = "/etc/kubernetes/scheduling/config.yaml";
-const kubectl = "kubectl --request-timeout=5s";
-const askAnonymously = (path: string) => `curl -sk --noproxy '*' -m 5 https://127.0.0.1:6443${path}`;
-
-const unitLogs = (unit: string, pattern: string) =>
-  `journalctl -u ${unit} -a -o cat --since "@$(stat -c %Y /root/outage-began)" | grep -qE '${pattern}'`;
-
-const podLogs = (pod: string, pattern: string) =>
-  `find /var/log/pods/kube-system_${pod}-* -type f -newer /root/outage-began -exec tail -qn 300 {} + | grep -qE '${pattern}'`;
-
-/** Makes a change while the kubelet and these programs are down. A new kubelet reads the manifests at once, and has no back-off. */
-const whileDown = (programs: string, change: string) => `systemctl stop kubelet
-  kill_programs ${programs}
-  ${change}
-  systemctl start kubelet`;
-
-/** Writes /root/expired.crt for a key, signed by the cluster's CA. */
-const expire = (key: string, subject: string) =>
-  `echo extendedKeyUsage=clientAuth > /root/extensions
-  openssl req -new -key ${key} -subj "${subject}" -out /root/request.csr
-  expired /root/request.csr $pki/ca /root/expired.crt`;
 
 /** Adds encryption at rest, a scheduler configuration, frequent raft snapshots, and a stand-in for Docker that the kubelet requires. */
 export const prepareSite = `stop_control_plane
