@@ -10,6 +10,7 @@ import type { EtcdStep } from "../etcd/steps";
 import type { NodeDrift } from "../nodes/drift";
 import { isFileDrift } from "../nodes/files/drift";
 import type { LiveChange } from "../nodes/live-change";
+import type { NodeObservation } from "../nodes/observation";
 import type { Obstacle } from "../nodes/obstacle";
 import type { RestoreRecord } from "../nodes/restore-record";
 import type { controlPlaneReasons } from "./blocker-reasons";
@@ -56,6 +57,8 @@ export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {
   };
   /** True if the plan must be made again with the results of the API checks. */
   readonly needsApiChecks?: true;
+  /** The observations with the results of the API checks, if those were made for this plan. */
+  readonly checked?: readonly NodeObservation[];
   /** The etcd assessment and sub-plan. Undefined if etcd is not declared. */
   readonly etcd?: {
     readonly assessment: EtcdAssessment;

@@ -44,11 +44,18 @@ describe("a CA that is newer than the data", () => {
   after(() => ca.close());
 
   /** All times are in seconds after the CA was made. */
-  function nodeAt(now: number, { data = -90 * day, worker = undefined as number | undefined, key = 0 } = {}) {
+  function nodeAt(
+    now: number,
+    { data = -90 * day, worker = undefined as number | undefined, key = 0, failed = "" } = {},
+  ) {
     const { value } = api({ node: { createdAtSeconds: madeAt + data } });
-    const listed = { ...value.responses[0], check: "workers", workers: [{ name: "w-0", isReady: false }] };
+    const workers = worker === undefined ? [] : [{ name: "w-0", isReady: false }];
     const leases = [{ holder: "w-0", renewedAtSeconds: madeAt + (worker ?? 0), durationSeconds: 40 }];
-    const more = worker === undefined ? [] : [listed, { ...value.responses[0], check: "worker-leases", leases }];
+    const more = Object.entries({ workers: { workers }, "worker-leases": { leases } }).map(([check, listed]) => ({
+      ...value.responses[0],
+      check,
+      ...(check === failed ? { status: 500, message: "internal error" } : listed),
+    }));
     const pods = [mountedPod("kube-apiserver", [`--client-ca-file=${path}`]), ...servers.slice(1)];
     const node = observed("cp-0", pods, {
       api: seen({ ...value, timeSeconds: madeAt + now, responses: [...value.responses, ...more] }),
@@ -88,8 +95,22 @@ describe("a CA that is newer than the data", () => {
     expect(severities(nodeAt(600, { key: -90 * day }))).to.deep.equal([]);
   });
 
-  it("is left to the plan in a project", () => {
-    expect(severities(nodeAt(600), { lastAuthorities: { [path]: ["sha256:accepted"] } })).to.deep.equal([]);
+  it("stays a fault if the workers or their leases cannot be listed", () => {
+    for (const failed of ["workers", "worker-leases"]) {
+      const [found] = diagnose(nodeAt(30 * day, { worker: 10 * day, failed }));
+      expect(found.severity).to.equal("fault");
+      expect(found.evidence).to.contain("did not list the workers");
+    }
+  });
+
+  it("is a fault in a project that has recorded it only while workers are locked out", () => {
+    const history = { lastAuthorities: { [path]: ["sha256:accepted"] } };
+    expect(severities(nodeAt(30 * day, { worker: 10 }), history)).to.deep.equal(["fault"]);
+    expect(severities(nodeAt(600), history)).to.deep.equal(["note"]);
+    expect(severities(nodeAt(2 * day), history)).to.deep.equal([]);
+  });
+
+  it("is no cause of a plan's drift", () => {
     const plan = { drifts: [], steps: [], blockers: [], problems: [], notes: [] };
     expect(causesOutsidePlan(declared, [nodeAt(600)], plan)).to.deep.equal([]);
   });

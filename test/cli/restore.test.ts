@@ -56,6 +56,15 @@ describe("quorate restore on simulated nodes", function () {
     expect(config()).to.equal(declared);
   });
 
+  it("gives no all-clear after a restore while a fault remains that only doctor's checks find", async () => {
+    for (const node of ["cp-0", "cp-2"])
+      await site.inject({ kind: "member-fault", node, fault: { kind: "etcd-data-damaged", node } });
+    await site.inject({ kind: "clock-skewed", node: "cp-2", seconds: 3600 });
+    const output = expectExit(await restore("--survivor", "cp-1", "--yes"), 2);
+    expect(output).to.contain("(clock-off)");
+    await site.inject({ kind: "clock-skewed", node: "cp-2", seconds: 0 });
+  });
+
   it("restores a stack whose acceptance checks have the command provider of an earlier release", async () => {
     const checks =
       'new (require("../src/resources").AcceptanceChecks)("after", { triggers: [], checks: [{ name: "ok", command: "true" }] });';

@@ -81,6 +81,20 @@ describe("the health of a control plane under Pulumi", () => {
     expect(pulumi.outputs.status["cp-0"].pods["kube-scheduler"]).to.equal("running");
   });
 
+  it("reports such a fault beside a working change that it does not revert", async () => {
+    const { pulumi, inject } = await adopt(withEtcd);
+    const { command } = withEtcd.nodes["cp-0"].staticPods["kube-apiserver"].spec.containers[0];
+    const path = ["spec", "containers", 0, "command"];
+    const value = [...command, "--audit-log-path=-"];
+    await inject(
+      { kind: "manifest-set", node: "cp-0", fileName: "kube-apiserver.yaml", path, value },
+      { kind: "clock-skewed", node: "cp-2", seconds: 3600 },
+    );
+    const reasons = await pulumi.up();
+    expect(reasons).to.have.length(2);
+    expect(reasons.join()).to.contain("not reverting").and.to.contain("(clock-off)");
+  });
+
   it("reports the fault of an undeclared scheduler, unless its node is ignored", async () => {
     const nodes = mapValues(bare.nodes, (node) => ({ ...node, staticPods: {} }));
     const { pulumi, inject } = await adopt({ ...bare, nodes });

@@ -2,8 +2,9 @@
 // check, but no earlier client trusts it. A deliberate rotation leaves the same ages, so the workers and the time decide:
 //
 //   a worker has renewed its lease since    nothing: the clients were given the new CA
-//   there are workers, and none has         a fault
+//   there are workers, and none has         a fault, also if the workers cannot be listed
 //   there are no workers                    a fault for a day, unless a restore came after the CA; then a note
+//   the same, and a project has the CA      a note for a day: the owner has accepted it, or created the project since
 
 import { toMinute } from "../../certificates/fault-text";
 import { factsOf } from "../../certificates/pem";
@@ -50,29 +51,35 @@ export function findNewCa(observed: ObservedNode): NewCa | undefined {
   return isNewer ? { path, madeAtSeconds, dataCreatedAtSeconds } : undefined;
 }
 
-/** Returns at most one finding for the cluster. `knownPaths` are the CAs that a project has recorded, and that its plan judges. */
+/** Returns at most one finding for the cluster. `knownPaths` are the CAs that a project has recorded. */
 export function newCaFindings(nodes: readonly ObservedNode[], knownPaths: readonly string[]): readonly Finding[] {
   for (const node of nodes) {
     const ca = findNewCa(node);
-    if (ca !== undefined && !knownPaths.includes(ca.path)) return judge(node, ca);
+    if (ca !== undefined) return judge(node, ca, knownPaths.includes(ca.path));
   }
   return [];
 }
 
-function judge(node: ObservedNode, { path, madeAtSeconds, dataCreatedAtSeconds }: NewCa): readonly Finding[] {
+function judge(node: ObservedNode, ca: NewCa, isKnown: boolean): readonly Finding[] {
+  const { path, madeAtSeconds, dataCreatedAtSeconds } = ca;
   const { responses = [], timeSeconds = 0 } = apiResultsOf(node) ?? {};
-  const workers = responses.flatMap((response) => response.workers ?? []).map(({ name }) => name);
-  const renewals = responses
-    .flatMap(({ leases = [] }) => leases)
-    .filter(({ holder }) => workers.includes(holder))
+  const workers = responses.find(({ check }) => check === "workers")?.workers?.map(({ name }) => name);
+  const leases = responses.find(({ check }) => check === "worker-leases")?.leases;
+  const renewals = (leases ?? [])
+    .filter(({ holder }) => workers?.includes(holder))
     .map(({ renewedAtSeconds }) => renewedAtSeconds);
   const justNow = Math.max(timeSeconds - skewSeconds, startOf(node, "kube-apiserver") ?? 0);
   const since = Math.min(madeAtSeconds + changeoverSeconds, justNow);
   if (renewals.some((renewedAt) => renewedAt > since)) return [];
   const isRestored = (valueIn(node.restore)?.startedAtSeconds ?? 0) > madeAtSeconds;
-  const isFault = renewals.length > 0 || (timeSeconds - madeAtSeconds < recentSeconds && !isRestored);
-  const lockedOut =
-    renewals.length > 0 ? `; ${countText(renewals.length, "worker has", "workers have")} not connected since` : "";
+  const isRecent = timeSeconds - madeAtSeconds < recentSeconds;
+  let lockedOut = "";
+  if (workers === undefined || (workers.length > 0 && leases === undefined))
+    lockedOut = "; the API server did not list the workers and their leases";
+  else if (workers.length > 0)
+    lockedOut = `; ${countText(workers.length, "worker has", "workers have")} not connected since`;
+  else if (isKnown && !isRecent) return [];
+  const isFault = lockedOut !== "" || (isRecent && !isRestored && !isKnown);
   const cause = "the cluster's CA is newer than its data, so workers and kubeconfigs from before it are locked out";
   const details = {
     about: apiComponent,

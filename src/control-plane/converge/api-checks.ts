@@ -10,7 +10,7 @@ import { isEtcdStep } from "../../etcd/steps";
 import { leaderElectedPods } from "../../nodes/api/checks";
 import { takeoverSeconds } from "../../nodes/api/failures";
 import { apiCheckRequest } from "../../nodes/api/request";
-import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
+import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { hasApiResultsToReport } from "../../nodes/plan/api-health";
 import type { Drift, Plan } from "../control-plane-plan";
 import type { NodeAccess } from "../node-access";
@@ -71,7 +71,18 @@ export async function planWithApiChecks(
   if (check === undefined || !(plan.needsApiChecks ?? dependsOnApiChecks(plan))) return plan;
   const checked = await check(observations);
   const hasNews = checked.some((node) => node.kind === "observed" && hasApiResultsToReport(node));
-  return hasNews || plan.needsApiChecks ? makePlan(checked) : plan;
+  return { ...(hasNews || plan.needsApiChecks ? await makePlan(checked) : plan), checked };
+}
+
+/** Returns an access that repeats no API check that was just made for the plan. */
+export function reusingApiChecks(nodes: ApiAccess, { checked = [] }: Plan): ApiAccess {
+  return {
+    checkApi: async (node, request, timeoutSeconds) => {
+      const { api } = observedNode(checked, node) ?? {};
+      if (api?.kind === "seen" && request.withWorkers !== true) return { api, isTimedOut: false };
+      return nodes.checkApi?.(node, request, timeoutSeconds);
+    },
+  };
 }
 
 /** A client that the API server rejects runs but may not be ready, so that is no reason to skip the checks. */

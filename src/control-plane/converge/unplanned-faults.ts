@@ -3,14 +3,14 @@
 import { withCurrentLogs } from "../../causes/obstacles";
 import { advice, quorate, setKey } from "../../core/advice";
 import type { Finding } from "../../core/finding";
-import { isInconclusiveCode } from "../../core/inconclusive-codes";
+import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../../core/inconclusive-codes";
 import { mapValues } from "../../core/json";
-import { apiCheckRequest } from "../../nodes/api/request";
+import { changeReasons } from "../../nodes/change-reasons";
 import { isKubelet } from "../../nodes/declaration";
 import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { controlPlaneComponents } from "../../nodes/pod";
 import { slowCrashKind } from "../../nodes/previous-crash";
-import type { Plan } from "../control-plane-plan";
+import { type Drift, differenceOf, type Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { notAMember, unlistedNodes } from "../discover/left-out";
 import { rolesOf } from "../discover/roles";
@@ -31,8 +31,6 @@ export interface LastPlan {
   readonly observations: readonly NodeObservation[];
   readonly history: History;
   readonly plan: Plan;
-  /** True if the run has changed a node. Default: false. */
-  readonly hasChanged?: boolean;
 }
 
 const coreComponents = ["host", "runtime", "kubelet", "etcd", "quorum", "api", ...controlPlaneComponents];
@@ -42,25 +40,28 @@ const unobservedCodes = ["etcd-access-denied", "etcd-authentication-on", "etcd-t
 
 /**
  * Returns the faults that `doctor` finds although the plan shows none. No step repairs them. The fault of an undeclared add-on is only a
- * note: another resource may declare it, and be waiting for this one. So is an undeclared etcd that cannot be queried.
+ * note: another resource may declare it, and be waiting for this one. So are an undeclared etcd that cannot be queried, and a
+ * timeout, because the plan's own checks have passed.
  */
 export async function findUnplannedFaults(last: LastPlan, observe: ObserveNodes): Promise<readonly Finding[]> {
   if (!isDue(last)) return [];
   const isAddOn = ({ where, about = "host" }: Finding): boolean =>
     !coreComponents.includes(about) && last.podNames[where]?.includes(about) !== true;
   const isUnobserved = ({ code = "" }: Finding): boolean =>
-    last.controlPlane.etcd === undefined && unobservedCodes.includes(code);
+    isTimeoutCode(code) || (last.controlPlane.etcd === undefined && unobservedCodes.includes(code));
   return (await examine(last, observe))
-    .filter(({ kind, severity, code }) => kind === slowCrashKind || (severity === "fault" && !isInconclusiveCode(code)))
+    .filter(({ kind, severity, code }) => kind === slowCrashKind || (severity === "fault" && code !== pendingCode))
     .filter((finding) => !isIntended(finding, last))
     .map((finding) => (isAddOn(finding) || isUnobserved(finding) ? { ...finding, severity: "note" } : finding));
 }
 
-function isDue({ controlPlane, observations, plan, hasChanged = false }: LastPlan): boolean {
-  if (plan.drifts.length + plan.blockers.length + plan.problems.length > 0) return false;
+/** A plan that only keeps working changes shows no fault either. */
+function isDue({ controlPlane, observations, plan }: LastPlan): boolean {
+  const kept = plan.differences?.filter(({ kind, isKept }) => isKept && kind !== "fault");
+  const isKept = (drift: Drift): boolean => differenceOf(drift, kept) !== undefined;
+  const holdsOnlyChanges = plan.blockers.every(({ reason }) => Object.hasOwn(changeReasons, reason));
+  if (plan.problems.length > 0 || !holdsOnlyChanges || !plan.drifts.every(isKept)) return false;
   const nodes = observations.filter((node) => node.kind === "observed");
-  // Without an API server, the steps of an etcd repair have just checked the members, their disks and their certificates.
-  if (hasChanged && controlPlane.etcd !== undefined) return nodes.some((node) => apiCheckRequest(node) !== undefined);
   const isOfControlPlane = (node: ObservedNode): boolean =>
     valueIn(node.etcdData)?.state === "present" ||
     Object.keys(podsOn(node.node, nodes)).some((pod) => coreComponents.includes(pod));

@@ -24,7 +24,7 @@ const provingChecks: readonly string[] = ["readyz", "endpoint", "write"];
 export function serviceOf(
   controlPlane: Pick<ControlPlaneDeclaration, "nodes">,
   observations: readonly NodeObservation[],
-  { etcd, drifts }: Pick<Plan, "etcd" | "drifts">,
+  { etcd, drifts, checked = observations }: Pick<Plan, "etcd" | "drifts" | "checked">,
 ): Service | undefined {
   const statesOf = (component: string) => componentStates(controlPlane, observations, component);
   const isDown = (component: string) => {
@@ -34,7 +34,7 @@ export function serviceOf(
   const servers = statesOf(apiServer);
   const running = servers.filter((state) => state === "running").length;
   const { clusterState, quorum } = etcd?.assessment ?? {};
-  const isProven = observations.some(answersRequests);
+  const isProven = checked.some(answersRequests);
   // Without etcd's member list, the cluster may have more nodes than these.
   const outage = etcd === undefined ? "The checked nodes do not serve" : "The cluster does not serve";
   if (!isProven && clusterState?.kind === "quorum-lost")

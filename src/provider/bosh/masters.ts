@@ -74,7 +74,7 @@ export class Masters {
             .map((name) => `nodes[${JSON.stringify(node)}].services[${JSON.stringify(name)}]`),
         );
         const ignoreChanges = [...(context.ignoreChanges ?? []), ...broken];
-        const first = await type.converge(inputs, { ...context, ignoreChanges, isInterim: true });
+        const first = await type.converge(inputs, { ...context, ignoreChanges, isInterim: broken.length > 0 });
         const ends = [];
         for (const { finish } of handovers) ends.push(await finish());
         const isStale = broken.length > 0 || ends.some(({ hasChanged }) => hasChanged);

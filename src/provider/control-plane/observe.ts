@@ -65,8 +65,8 @@ export async function observe(
   const { part } = opened;
   const planned = await planRepair(opened, await declarationOf(part, inputs, context), context, isToBeShown);
   const { record } = planned;
-  const { faults, plan, told } = await checkBeyondPlan(opened, planned, context);
-  const causes = [...faults, ...planned.causes];
+  const { faults, plan, told, otherCauses } = await checkBeyondPlan(opened, planned, planned.causes, context);
+  const causes = [...faults, ...otherCauses];
   record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
   return { ...planned, plan, faults, causes, told };
 }

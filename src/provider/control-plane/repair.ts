@@ -36,9 +36,8 @@ export async function repair(opened: OpenPart, inputs: JsonObject, context: Reso
   retireSnapshotsAfterRestore(controlPlane, ended.plan, planner.memory.recorded);
   const floor = planner.memory.settle(ended.plan);
   const history = { ...planner.inputFor(observations).history, ...floor };
-  const hasChanged = result.applied.length > 0;
-  const last = { controlPlane, podNames, observations, history, plan: ended.plan, hasChanged };
-  const { faults, plan, told } = await checkBeyondPlan(opened, last, context);
+  const last = { controlPlane, podNames, observations, history, plan: ended.plan };
+  const { faults, plan, told, otherCauses } = await checkBeyondPlan(opened, last, ended.causes, context);
   // A `quorate` command prints the record. The Pulumi CLI prints only the log, and the reasons last.
   const isPrinted = record !== undefined && record.order.isHistoryOnly !== true;
   // The refresh or the preview before this repair has logged the first plan's notes.
@@ -49,8 +48,8 @@ export async function repair(opened: OpenPart, inputs: JsonObject, context: Reso
     unresolved: [...faults, ...unresolvedOf(plan)],
   });
   const secrets = planSecrets(part.podPath, context.isSecret);
-  record?.add({ ...planEntry(plan, secrets, record.order, [...faults, ...ended.causes]), ...outcome });
-  const untold = ended.causes.filter((cause) => !isReportedBy(result.failureFindings, cause));
+  record?.add({ ...planEntry(plan, secrets, record.order, [...faults, ...otherCauses]), ...outcome });
+  const untold = otherCauses.filter((cause) => !isReportedBy(result.failureFindings, cause));
   const explained = !isPrinted && outcome.reasons.length > 0 ? untold.map(findingSentence) : [];
   const outputs = controlPlaneOutputs(inputs, { controlPlane, podNames, observations, plan, floor });
   return { inputs, outputs: { ...outputs, ...told }, reasons: [...outcome.reasons, ...explained] };

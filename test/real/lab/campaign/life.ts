@@ -5,14 +5,14 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { runScript } from "../causes/run-script";
 import { type LabHost, waitUntil } from "../lab";
-import type { AdoptedLifelikeLab } from "../lifelike/adopted";
+import { type AdoptedLifelikeLab, patient } from "../lifelike/adopted";
 import { signalAt } from "../operators";
 import { follow, printedCommands } from "../printed-steps";
 import { logCommand } from "../project";
 import { declareImages, newerImages, provideRelease } from "../upgrade";
 import type { CampaignEvent, Operator } from "./events";
 
-const patient = ["--probe-timeout", "40"];
+const revertReasons = ["revert-needs-consent", "version-newer-than-declared", "etcd-downgrade"];
 const up = ["up", "--yes", "--skip-preview", ...patient];
 const checkouts = { first: "site", second: "site-of-second" };
 
@@ -129,20 +129,11 @@ export class Life {
     cluster.checkout = checkouts[operator];
     for (let round = 0; ; round += 1) {
       const { exitCode, output } = await cluster.run(...up);
-      if (exitCode === 0 || (exitCode === 3 && (await this.holdsOnlyReverts()))) return;
+      if (exitCode === 0) return;
+      if (exitCode === 3 && (await this.site.findLeft()).every((code) => revertReasons.includes(code))) return;
       expect(round, `a dead end:\n${output}`).to.be.below(roundsMax);
       logCommand("# not ended by up alone\n");
       await follow(printedCommands(output)[0], cluster, host);
     }
-  }
-
-  private async holdsOnlyReverts(): Promise<boolean> {
-    const { output } = await this.site.cluster.run("preview", "--json", ...patient);
-    const { blockers, findings } = JSON.parse(output.slice(output.indexOf("{")));
-    const revertReasons = ["revert-needs-consent", "version-newer-than-declared", "etcd-downgrade"];
-    return (
-      blockers.every(({ reason }) => revertReasons.includes(reason)) &&
-      findings.every(({ difference }) => difference !== "fault")
-    );
   }
 }

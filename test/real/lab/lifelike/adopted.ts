@@ -10,6 +10,9 @@ import { type LabHost, type LifelikeLab, labOrSkip, openKubeadmLab, openTimeoutM
 import { logCommand } from "../project";
 import { Witness } from "../witness/witness";
 
+/** A lab on a slow machine answers late. */
+export const patient = ["--probe-timeout", "40"];
+
 /** Continues with the disks and the project of an earlier run. */
 interface Resumption {
   readonly release: KubernetesRelease;
@@ -66,14 +69,23 @@ export class AdoptedLifelikeLab {
 
   /** Runs `up --yes`, which must end every fault and harm nothing. It may hold reverts. */
   async expectRepaired(): Promise<void> {
-    const patient = ["--probe-timeout", "40"];
     const { exitCode, output } = await this.cluster.run("up", "--yes", "--skip-preview", ...patient);
     await this.witness.expectSatisfied();
-    const json = (await this.cluster.run("preview", "--json", ...patient)).output;
-    const { blockers, findings } = JSON.parse(json.slice(json.indexOf("{")));
-    expect(blockers.filter(({ reason }) => reason !== "revert-needs-consent")).to.deep.equal([]);
-    expect(findings.filter(({ difference }) => difference === "fault")).to.deep.equal([]);
-    expect(exitCode, output).to.equal(blockers.length > 0 ? 3 : 0);
+    const left = await this.findLeft();
+    const unexpected = left.filter((code) => code !== "revert-needs-consent");
+    expect(unexpected, output).to.deep.equal([]);
+    expect(exitCode, output).to.equal(left.length > 0 ? 3 : 0);
+  }
+
+  /** Returns the reasons of a preview's blockers, and the kinds of its faults other than working changes. */
+  async findLeft(): Promise<readonly string[]> {
+    const { output } = await this.cluster.run("preview", "--json", ...patient);
+    const { blockers, findings } = JSON.parse(output.slice(output.indexOf("{")));
+    // An upgraded pod's manifest is not classified.
+    const isChange = ({ kind, difference }) =>
+      difference ? difference === "working-change" : kind === "manifest-differs";
+    const faults = findings.filter((finding) => finding.severity === "fault" && !isChange(finding));
+    return [...blockers.map(({ reason }) => reason), ...faults.map(({ kind }) => kind)];
   }
 
   /** Cuts the power of these nodes and boots them. Returns when each kubelet has started its last static pod. */
