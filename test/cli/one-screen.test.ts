@@ -6,9 +6,9 @@ import { expect } from "chai";
 import { parse, stringify } from "yaml";
 import { cfDeployment } from "../../src/bosh/simulated/scenarios";
 import { cutZonePower } from "../../src/bosh/simulated/world";
-import { wrappedLines } from "../../src/core/wrapped-text";
 import { renderAnswer } from "../../src/reports/text/result-text";
 import { practiceDirector, startMs } from "../bosh/simulated/practice-director";
+import { expectOneScreen } from "../one-screen";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
 import { etcdDeclaration } from "../simulator/worlds";
 import { expectWording } from "../wording";
@@ -19,14 +19,9 @@ const each = (nodes, fault) => nodes.map((node) => ({ ...fault, node }));
 const ofMember = (kind, ...nodes) => nodes.map((node) => ({ kind: "member-fault", node, fault: { kind, node } }));
 const typo = (pod) => ({ kind: "flag-unknown", fileName: `${pod}.yaml`, flag: "--leader-elec=true" });
 
-function expectOneScreen(output) {
-  const lines = output.trimEnd().split("\n");
+function expectScreen(output) {
   expectWording(output);
-  expect(
-    lines.flatMap((line) => wrappedLines(line, 120, 6)),
-    output,
-  ).to.have.length.at.most(24);
-  expect(output.match(/^(next: |Do this first)/gm), output).to.have.length(1);
+  expectOneScreen(output);
 }
 
 describe("the diagnosis of one cause", function () {
@@ -66,7 +61,7 @@ describe("the diagnosis of one cause", function () {
       await site.inject(...faults);
       for (const command of ["doctor", "preview"]) {
         const { output } = await site.project.run(command);
-        expectOneScreen(output);
+        expectScreen(output);
         expect(output).to.match(firstLines[health]);
       }
     });
@@ -114,7 +109,7 @@ describe("the diagnosis of a Cloud Foundry", function () {
       begin(director.world);
       for (const command of ["doctor", "preview"]) {
         const { out, err } = await operator.run(command);
-        expectOneScreen(err + out);
+        expectScreen(err + out);
       }
       const result = await operator.result("doctor");
       const copies = (items, copy) =>

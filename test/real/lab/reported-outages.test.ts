@@ -2,7 +2,9 @@
 
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
+import { expectOneScreen } from "../../one-screen";
 import { AdoptedCluster } from "./adopted-cluster";
+import { laterOutages } from "./causes/later-outages";
 import { prepareSite, reportedOutages } from "./causes/reported-outages";
 import { runScript } from "./causes/run-script";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
@@ -43,7 +45,7 @@ describe("reported outages on an adopted kubeadm node", function () {
     await lab?.close();
   });
 
-  for (const outage of chooseCases("reported outages", reportedOutages, () => ""))
+  for (const outage of chooseCases("reported outages", [...reportedOutages, ...laterOutages], () => ""))
     it(`end after ${outage.name}`, async () => {
       const [host] = lab.hosts;
       isBroken = true;
@@ -54,12 +56,15 @@ describe("reported outages on an adopted kubeadm node", function () {
       }
       await waitFor(outage.shows);
 
+      const diagnosis = await cluster.run("doctor");
       const { exitCode, output } = await cluster.run("up", "--yes");
       if (exitCode !== 0) for (const command of printedCommands(output)) await follow(command, cluster, host);
       await cluster.expectWorking(60_000);
       if (outage.isOver !== undefined) await waitFor(outage.isOver);
       if (exitCode !== 0) await cluster.expect(0, "up", "--yes", "--skip-preview");
       isBroken = false;
-      expect(exitCode === 0, "ended by up alone").to.equal(outage.needsNextStep === undefined);
+      expect(diagnosis.exitCode, `a false all-clear:\n${diagnosis.output}`).not.to.equal(0);
+      expect(exitCode === 0, "ended by up alone").to.equal((outage.needsNextStep ?? outage.losesData) === undefined);
+      expectOneScreen(diagnosis.output);
     });
 });
