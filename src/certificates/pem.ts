@@ -2,6 +2,7 @@
 
 import { createHash, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import type { ObservedCertificate } from "./observation";
+import { memoizedByText } from "../core/memoized";
 
 /** Matches each PEM certificate in a string, including its marker lines. */
 export const pemCertificate = /-----BEGIN [A-Z ]*CERTIFICATE-----[\s\S]*?-----END [A-Z ]*CERTIFICATE-----/g;
@@ -43,16 +44,8 @@ export function isTruncated(value: string): boolean {
   return value.endsWith(truncationMark);
 }
 
-/** Parsing takes a millisecond, and every round of a repair reads the same certificates. */
-const parsed = new Map<string, X509Certificate>();
-const parsedCountMax = 200;
-
-function parseCertificate(text: string): X509Certificate {
-  const certificate = parsed.get(text) ?? new X509Certificate(text);
-  if (parsed.size >= parsedCountMax) parsed.clear();
-  parsed.set(text, certificate);
-  return certificate;
-}
+const parseCertificate = memoizedByText((text) => new X509Certificate(text));
+const parsePublicKey = memoizedByText((text) => createPublicKey(text));
 
 /** Returns the certificates in PEM text, skipping any that cannot be parsed. */
 export function readCertificates(pem: string): readonly X509Certificate[] {
@@ -68,7 +61,7 @@ export function readCertificates(pem: string): readonly X509Certificate[] {
 /** Returns undefined if the text is not a usable public key. */
 export function readPublicKey(pem: string): KeyObject | undefined {
   try {
-    return pem === "" ? undefined : createPublicKey(pem);
+    return pem === "" ? undefined : parsePublicKey(pem);
   } catch {
     return undefined;
   }

@@ -14,6 +14,7 @@ import { expectExit } from "../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
 import { kubeadmDeclaration } from "../simulator/worlds";
 import { runInProcess } from "./in-process";
+import { rewindAfterEach } from "./rewind";
 import { simulatedFleet } from "./simulated-fleet";
 import { TestContext } from "./test-context";
 
@@ -57,14 +58,14 @@ new quorate.NodeService("runtime", ${JSON.stringify({ ...common, service: "conta
     fs.writeFileSync(inProject("stacks/index.ts"), programOf(site.world, { more }));
   }
 
-  beforeEach(async () => {
+  before(async () => {
     site = createSimulatedControlPlane("prod");
     fs.rmSync(inProject("stacks/Pulumi.prod.yaml"));
     declare();
     await site.project.initStack("prod");
     await json(0, "up", "--yes");
   });
-  afterEach(() => site.project.remove());
+  rewindAfterEach(() => site.project);
 
   it("repeats --stack and --cwd in its advice if another stack is the current one", async () => {
     await site.inject(upgraded("cp-0"));

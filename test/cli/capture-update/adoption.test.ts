@@ -7,6 +7,7 @@ import { parse, stringify } from "yaml";
 import { expectExit } from "../../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { etcdDeclaration } from "../../simulator/worlds";
+import { rewindAfterEach } from "../rewind";
 import { expectWording } from "../../wording";
 
 describe("a cluster that was recovered outside the stack", function () {
@@ -17,7 +18,7 @@ describe("a cluster that was recovered outside the stack", function () {
   const result = async (code: number, ...words: readonly string[]) =>
     JSON.parse(expectExit(await run(...words, "--json"), code));
 
-  beforeEach(async () => {
+  before(async () => {
     site = createSimulatedControlPlane("prod");
     const { config } = parse(fs.readFileSync(stackFile("prod"), "utf8"));
     const restore = { name: "by-hand", source: { kind: "survivor", node: "cp-0" } };
@@ -43,7 +44,7 @@ describe("a cluster that was recovered outside the stack", function () {
     );
     expectExit(await site.project.run("up", "--yes", "-s", "other"), 0);
   });
-  afterEach(() => site.project.remove());
+  rewindAfterEach(() => site.project);
 
   it("keeps its new manifests, and is adopted by one command [guard: capture-with-outdated-consent]", async () => {
     const edit = {

@@ -2,14 +2,15 @@
 
 import { type Document, isScalar, visit } from "yaml";
 import { isJsonObject, parsedJson } from "../../../core/json";
+import { memoizedByText } from "../../../core/memoized";
 import { parseYamlDocument, YamlLimitError, YamlSyntaxError } from "../../../core/yaml-text";
 import { firstDocument, flawOfYaml, isBlank, kubeletValue, kubeletYaml } from "../../manifest-reader";
 import { invalid, noSettings, type ParsedSettings, settings } from "./settings";
 
 /** Returns undefined if the text is too large to parse. */
-export function parseYaml(text: string): ParsedSettings | undefined {
-  return parseAs(/^[ \t\r\n]*\{/.test(text) ? "JSON" : "YAML", text.replace(/^\ufeff/, ""));
-}
+export const parseYaml = memoizedByText((text): ParsedSettings | undefined =>
+  parseAs(/^[ \t\r\n]*\{/.test(text) ? "JSON" : "YAML", text.replace(/^\ufeff/, "")),
+);
 
 export function parseJson(text: string): ParsedSettings | undefined {
   return parseAs("JSON", text);
