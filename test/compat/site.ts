@@ -10,7 +10,7 @@ import { digestOf } from "../../src/kubespray/write/written-recovery";
 export const repository = path.resolve(__dirname, "../..");
 export const releasesDirectory = path.join(__dirname, "releases");
 /** The releases, oldest first. Those before 0.3.0 have no tag, and are named by their commit. */
-export const releases = ["2c9218c", "c042a489", "22fcb509", "0.3.0"] as const;
+export const releases = ["2c9218c", "c042a489", "22fcb509", "0.3.0", "0.4.0"] as const;
 export type Release = (typeof releases)[number];
 
 /** Returns the releases that have a fixture, such as "site/fleet.yaml". */

@@ -1,0 +1,4 @@
+nodes:
+  cp-0:
+    /etc/site.yaml:
+      kind: configuration
