@@ -3,6 +3,7 @@
 import type { Finding } from "../core/finding";
 import { isInconclusiveCode } from "../core/inconclusive-codes";
 import { podUnprobedKind } from "../nodes/drift";
+import { wasStopped } from "../nodes/previous-crash";
 import { depthOf, distanceTo } from "./dependencies";
 import { isWaitingForOthers } from "./log-search";
 import type { NodeFacts } from "./node-facts";
@@ -76,7 +77,8 @@ function groupSymptoms(symptoms: readonly Finding[], nodes: readonly NodeFacts[]
   const ordered = [...symptoms].sort(byDepth);
   const isDependent = ({ where, about = "host" }: Finding) => {
     const pod = nodes.find(({ node }) => node === where)?.pod(about);
-    return pod === undefined ? true : isWaitingForOthers(pod);
+    if (pod === undefined || isWaitingForOthers(pod)) return true;
+    return pod.currentContainers.length > 0 && pod.currentContainers.every(wasStopped);
   };
   const rootOf = (symptom: Finding) =>
     symptom.severity === "note" || !isDependent(symptom)
@@ -86,6 +88,8 @@ function groupSymptoms(symptoms: readonly Finding[], nodes: readonly NodeFacts[]
             other !== symptom &&
             other.severity === "fault" &&
             other.where === symptom.where &&
+            // A certificate counts as a part of the host, but stops no service.
+            !(other.kind === "certificate" && symptom.kind === "service-not-running") &&
             (distanceTo(componentOf(symptom), componentOf(other)) ?? 0) > 0,
         );
   return ordered

@@ -24,11 +24,17 @@ export const slowCrashKind = "pod-crashed-recently";
 /** A container has overcome the fault once it has run this much longer than the previous one. */
 const marginSeconds = 10;
 
+/** Checks whether a signal or a reboot has ended a container. */
+export function wasStopped({ state, exitCode }: ContainerObservation): boolean {
+  return state !== "running" && exitCode !== undefined && stoppedCodes.includes(exitCode);
+}
+
 /** Checks whether a container has failed with an error of its own. */
-export function hasOwnError({ state, reason, exitCode, message }: ContainerObservation): boolean {
+export function hasOwnError(container: ContainerObservation): boolean {
+  const { state, reason, message } = container;
   if (message === undefined || state === "running" || reason === "Unknown") return false;
   const isBeingCreated = state === "waiting" && reason !== "CrashLoopBackOff";
-  if (!isBeingCreated && exitCode !== undefined && stoppedCodes.includes(exitCode)) return false;
+  if (!isBeingCreated && wasStopped(container)) return false;
   return !isRoutineLine(message) && !isAboutOthers(message);
 }
 

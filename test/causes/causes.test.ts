@@ -644,6 +644,15 @@ describe("grouping symptoms under causes", () => {
     expectWording(found[0]?.cause);
   });
 
+  it("lists a killed pod under the stopped kubelet, whatever it logged last", () => {
+    const services = seen([service("containerd"), service("kubelet", { state: "stopped", detail: "inactive (dead)" })]);
+    const exited = exitedContainer("kube-scheduler", 'E0102 "Failed to watch" err="configmaps is forbidden"');
+    const causesWith = (exitCode) =>
+      find({ change: { services }, containers: [{ ...exited, exitCode }] }).map(({ about }) => about);
+    expect(causesWith(137)).to.deep.equal(["kubelet"]);
+    expect(causesWith(1)).to.deep.equal(["kubelet", "kube-scheduler"]);
+  });
+
   it("attributes unobserved containers to their stopped runtime", () => {
     const services = seen([service("containerd", { state: "stopped" }), service("kubelet")]);
     const containers = { kind: "unknown" as const, reason: "containerd.sock: connection refused" };

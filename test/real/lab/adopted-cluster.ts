@@ -51,9 +51,18 @@ export class AdoptedCluster {
     return this.start(...args).ended;
   }
 
+  /** Runs a command without `--details`, which the tests on real components otherwise have. */
+  runBriefly(...args: readonly string[]): Promise<CommandEnd> {
+    return this.startWith({ QUORATE_DETAILS: undefined }, args).ended;
+  }
+
   start(...args: readonly string[]): RunningCommand {
+    return this.startWith({}, args);
+  }
+
+  private startWith(env: NodeJS.ProcessEnv, args: readonly string[]): RunningCommand {
     const place = args[0] === "explain" ? [] : ["--cwd", this.checkout];
-    return this.project.start([...args, ...place], { QUORATE_AGE_IDENTITY_FILE: this.keyFile });
+    return this.project.start([...args, ...place], { QUORATE_AGE_IDENTITY_FILE: this.keyFile, ...env });
   }
 
   /** Runs `quorate <args>`, expects the exit code, and returns the output. */

@@ -56,7 +56,7 @@ describe("reported outages on an adopted kubeadm node", function () {
       }
       await waitFor(outage.shows);
 
-      const diagnosis = await cluster.run("doctor");
+      const diagnosis = await cluster.runBriefly("doctor");
       const { exitCode, output } = await cluster.run("up", "--yes");
       if (exitCode !== 0) for (const command of printedCommands(output)) await follow(command, cluster, host);
       await cluster.expectWorking(60_000);
