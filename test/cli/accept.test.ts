@@ -74,6 +74,7 @@ new quorate.NodeService("runtime", ${JSON.stringify({ ...common, service: "conta
     const refused = await json(3, "up", "--yes", ...location);
     expect(refused.next.nextStep).to.contain(`quorate up --accept ${openIds(refused)[0]} ${location.join(" ")}`);
     expect((await json(0, "doctor", ...location)).findings.at(-1).nextStep).to.contain(location.join(" "));
+    await site.project.succeed("stack", "select", "prod");
   });
 
   it("lists a risk that --accept names in the runbook, the result, the report and the history, but not in the state", async () => {

@@ -134,9 +134,7 @@ export function renderSalvage(
           "It holds the cluster's Secrets: keep it out of version control, and delete it after the restore.",
           ...(missingBasics.length > 0
             ? []
-            : [
-                `To restore it: ${command} restore --roll-back --snapshot ${quoteWord(snapshot.path)}${restoreOptions}`,
-              ]),
+            : [`To restore it: ${command} restore --snapshot ${quoteWord(snapshot.path)}${restoreOptions}`]),
         ];
   const paragraphs = [sources, ...findings, [verdictOf(report), ...end]];
   return printable(`${paragraphs.map((lines) => lines.join("\n")).join("\n\n")}\n`);
