@@ -11,12 +11,22 @@ import { outputOf } from "./run-process";
 const reboot = "reboot the node";
 const onceReady = "once the pods are ready";
 
-/** Returns the commands in the next step of the result of `up`: its first refusal's, or else its first fault's. Two instructions in words count too. */
+/**
+ * Returns the commands in the next step of the result of `up`: its first refusal's, or else its first fault's. Two instructions in words
+ * count too. The alternative that needs consent does not.
+ */
 export function printedCommands(output: string): readonly string[] {
-  const result = output.replace(/^.*\nUpdating \(/s, "").replace(/^\d+ notes?:\n( .*\n)*/gm, "");
+  const withoutNotes = output.replace(/^\d+ notes?:\n( .*\n)*/gm, "");
+  const update = withoutNotes.replace(/^.*\nUpdating \(/s, "");
+  // An update that changes nothing does not repeat its preview.
+  const result = update.includes("next: ") ? update : withoutNotes;
   const fromRefusals = result.replace(/^.*?\n(?=Refused:\n)/s, "");
   const nextStep = /^\s*next: (.*)$/m.exec(fromRefusals)?.[1] ?? expect.fail(`no next step in:\n${output}`);
-  const found = [...nextStep.matchAll(new RegExp(`\`([^\`]+)\`|${reboot}|${onceReady}`, "g"))];
+  const found = [
+    ...nextStep
+      .replace(/; (only if|to go ahead anyway).*/, "")
+      .matchAll(new RegExp(`\`([^\`]+)\`|${reboot}|${onceReady}`, "g")),
+  ];
   expect(found, `no command in: ${nextStep}`).not.to.deep.equal([]);
   return found.map(([words, command = words]) => command);
 }

@@ -58,13 +58,16 @@ describe("reported outages on an adopted kubeadm node", function () {
 
       const diagnosis = await cluster.runBriefly("doctor");
       const { exitCode, output } = await cluster.run("up", "--yes");
+      // A change that works is kept. Its next step brings the declaration up to date.
+      const isEnded = exitCode === 0 || output.includes("No fault remains, only working changes");
+      if (isEnded) await cluster.expectWorking(60_000);
       if (exitCode !== 0) for (const command of printedCommands(output)) await follow(command, cluster, host);
-      await cluster.expectWorking(60_000);
+      if (!isEnded) await cluster.expectWorking(60_000);
       if (outage.isOver !== undefined) await waitFor(outage.isOver);
       if (exitCode !== 0) await cluster.expect(0, "up", "--yes", "--skip-preview");
       isBroken = false;
       expect(diagnosis.exitCode, `a false all-clear:\n${diagnosis.output}`).not.to.equal(0);
-      expect(exitCode === 0, "ended by up alone").to.equal((outage.needsNextStep ?? outage.losesData) === undefined);
+      expect(isEnded, "ended by up alone").to.equal((outage.needsNextStep ?? outage.losesData) === undefined);
       expectOneScreen(diagnosis.output);
     });
 });
