@@ -201,7 +201,7 @@ function isConfiguredForContainerd({ kubelet }: NodeDiagnostics): boolean {
   const { config = "", flags = "", sockets = [] } = kubelet ?? {};
   const endpoint =
     /--container-runtime-endpoint[= ]"?(\S+)/.exec(flags)?.[1] ??
-    /^containerRuntimeEndpoint: *(\S+)/m.exec(config)?.[1];
+    /^containerRuntimeEndpoint: *["']?([^\s"']+)/m.exec(config)?.[1];
   return (endpoint === undefined ? sockets : [endpoint]).every((socket) => socket.includes("containerd"));
 }
 

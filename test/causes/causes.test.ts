@@ -434,6 +434,23 @@ describe("certificate causes", () => {
     expectOnly(shown(nameless.certificate, nameless.publicKey, time), "certificate-name-missing", ["10.0.0.10"]);
   });
 
+  it("advise the server of admin.conf for another kubeconfig whose host the API server's certificate lacks", () => {
+    const { certificate } = own.sign("kube-apiserver", "IP:10.0.0.10");
+    const adviceFor = (adminHost: string) => {
+      const kubeconfigs = Object.entries({ admin: adminHost, "super-admin": "api.example" }).map(([name, host]) =>
+        kubeconfig(`/etc/kubernetes/${name}.conf`, `https://${host}:6443`),
+      );
+      const certificates = [{ path: `${pki}/c.crt`, pem: certificate }];
+      const found = find({
+        pods: [mounted("kube-apiserver", [`--tls-cert-file=${pki}/c.crt`]), ...servers.slice(1)],
+        clues: { certificates: { ...healthy.certificates, certificates, kubeconfigs } },
+      });
+      return String(found.find(({ code }) => code === "certificate-name-missing")?.nextStep);
+    };
+    expect(adviceFor("10.0.0.10")).to.contain("server: https://10.0.0.10:6443#' /etc/kubernetes/super-admin.conf`");
+    expect(adviceFor("api.example")).to.match(/^add the host to certSANs/);
+  });
+
   it("advise putting the old CA back if the CA is newer than the certificate that it rejects", async () => {
     const { certificate, publicKey } = own.sign("etcd", "IP:10.0.0.10");
     // Validity dates have a resolution of one second.

@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { findCauses } from "../../src/causes";
+import { nodeFacts } from "../../src/causes/node-facts";
 import { findFaults } from "../../src/control-plane/doctor/findings";
 import type { JsonObject } from "../../src/core/json";
 import type { NodeDiagnostics } from "../../src/nodes/diagnostics";
@@ -114,6 +115,12 @@ describe("doctor", () => {
       }),
     ]);
     expect(first?.code).to.equal("executable-missing");
+  });
+
+  it("takes an empty runtime endpoint, which kubeadm writes, for the default", () => {
+    const sockets = ["/run/containerd/containerd.sock"];
+    const kubelet = { ...healthy.kubelet, config: 'containerRuntimeEndpoint: ""\n', flags: "", sockets };
+    expect(nodeFacts(node("cp-0", { clues: { kubelet } }), new Set(), "").usesContainerd).to.equal(true);
   });
 
   it("does not attribute the log line of a tenant's pod to a static pod", () => {

@@ -98,7 +98,9 @@ describe("a stack that init writes for a BOSH deployment", function () {
       expect(runbook.plan.map(({ where, command }) => [where, command])).to.deep.equal(
         commands.map((command) => ["director", command]),
       );
-      const [preview = "", done = ""] = (await succeed("up", "-s", "prod", "--yes")).split("Updating (prod)");
+      const [preview = "", done = ""] = (await succeed("up", "-s", "prod", "--yes", "--details")).split(
+        "Updating (prod)",
+      );
       expectLines(preview, "3 director-wide changes");
       expectLines(done, "3 director-wide changes");
       const history = await succeed("history", "-s", "prod");

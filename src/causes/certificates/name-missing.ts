@@ -3,7 +3,11 @@
 import { describeFault } from "../../certificates/fault-text";
 import { factsOf } from "../../certificates/pem";
 import { checkNames } from "../../certificates/rules";
+import { quoteWord } from "../../core/quote";
+import { hostOfUrl } from "../../core/url";
+import { adminKubeconfigs } from "../../nodes/api/client";
 import { type Cause, certificateBlock } from "../cause";
+import type { NodeFacts } from "../node-facts";
 import { certificateUses } from "./uses";
 
 export const certificateNameMissing: Cause = {
@@ -17,7 +21,8 @@ export const certificateNameMissing: Cause = {
   },
   find: (node) =>
     certificateUses(node).flatMap(({ about, path, certificate, hosts }) => {
-      const fault = checkNames(factsOf(certificate).names, hosts);
+      const { names } = factsOf(certificate);
+      const fault = checkNames(names, hosts);
       if (fault === undefined) return [];
       return [
         {
@@ -25,9 +30,22 @@ export const certificateNameMissing: Cause = {
           path,
           cause: `${path} ${describeFault(fault)}, which clients use to reach ${about}`,
           evidence: certificate.subjectAltName,
-          nextStep:
-            "add the host to certSANs, move the certificate and its key aside, then regenerate them with `kubeadm init phase certs`",
+          nextStep: (about === "kube-apiserver" ? followAdminStep(node, names) : undefined) ?? addHostStep,
         },
       ];
     }),
 };
+
+const addHostStep =
+  "add the host to certSANs, move the certificate and its key aside, then regenerate them with `kubeadm init phase certs`";
+
+/** If the certificate is valid for the server in admin.conf, the other kubeconfigs are more likely to be wrong than the certificate. */
+function followAdminStep({ kubeconfigs }: NodeFacts, names: readonly string[]): string | undefined {
+  const isValid = ({ server }: { server: string }) => checkNames(names, [hostOfUrl(server) ?? []].flat()) === undefined;
+  const admin = kubeconfigs.find(({ path }) => path === adminKubeconfigs[0]);
+  if (admin === undefined || !admin.server.startsWith("https://") || !URL.canParse(admin.server) || !isValid(admin))
+    return undefined;
+  const paths = kubeconfigs.filter((kubeconfig) => !isValid(kubeconfig)).map(({ path }) => quoteWord(path));
+  const command = `sed -i ${quoteWord(`s#server: .*#server: ${new URL(admin.server).origin}#`)} ${paths.join(" ")}`;
+  return `to use the server of admin.conf, run \`${command}\`; only if that host must stay, ${addHostStep}`;
+}

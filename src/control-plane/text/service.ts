@@ -50,7 +50,8 @@ export function serviceOf(
   const failing = new Set(drifts.filter(({ kind }) => kind === "api-check-failed").map(({ node }) => node));
   const limits = [
     ...(clusterState?.kind === "full" ? ["etcd is full and rejects writes"] : []),
-    ...(clusterState?.kind === "forked" || clusterState?.kind === "corrupt" ? ["etcd's members disagree"] : []),
+    ...(clusterState?.kind === "corrupt" ? ["etcd's members disagree"] : []),
+    ...(clusterState?.kind === "forked" ? ["etcd may not have the cluster's data"] : []),
     ...controlPlaneComponents.filter(isDown).map((component) => `no ${component} works`),
     ...(failing.size === 0 ? [] : [`some API requests fail on ${[...failing].join(", ")}`]),
   ];

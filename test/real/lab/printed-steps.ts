@@ -24,7 +24,7 @@ export function printedCommands(output: string): readonly string[] {
   const nextStep = /^\s*next: (.*)$/m.exec(fromRefusals)?.[1] ?? expect.fail(`no next step in:\n${output}`);
   const found = [
     ...nextStep
-      .replace(/; (only if|to go ahead anyway).*/, "")
+      .replace(/; (only if|only to|to go ahead anyway).*/, "")
       .matchAll(new RegExp(`\`([^\`]+)\`|${reboot}|${onceReady}`, "g")),
   ];
   expect(found, `no command in: ${nextStep}`).not.to.deep.equal([]);

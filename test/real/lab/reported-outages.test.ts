@@ -9,7 +9,11 @@ import { prepareSite, reportedOutages } from "./causes/reported-outages";
 import { runScript } from "./causes/run-script";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
 import { follow, printedCommands } from "./printed-steps";
-import { logCommand } from "./project";
+import { type CommandEnd, logCommand } from "./project";
+
+const roundsMax = 3;
+
+const isWithoutFault = ({ exitCode, output }: CommandEnd) => exitCode === 0 || output.includes("No fault remains");
 
 describe("reported outages on an adopted kubeadm node", function () {
   this.timeout(12 * 60_000);
@@ -57,14 +61,17 @@ describe("reported outages on an adopted kubeadm node", function () {
       await waitFor(outage.shows);
 
       const diagnosis = await cluster.runBriefly("doctor");
-      const { exitCode, output } = await cluster.run("up", "--yes");
-      // A change that works is kept. Its next step brings the declaration up to date.
-      const isEnded = exitCode === 0 || output.includes("No fault remains, only working changes");
+      let end = await cluster.run("up", "--yes");
+      const isEnded = isWithoutFault(end);
       if (isEnded) await cluster.expectWorking(60_000);
-      if (exitCode !== 0) for (const command of printedCommands(output)) await follow(command, cluster, host);
+      // The next step for a kept change brings the declaration up to date.
+      for (let round = 0; end.exitCode !== 0; round += 1) {
+        expect(round, `a dead end:\n${end.output}`).to.be.below(roundsMax);
+        for (const command of printedCommands(end.output)) await follow(command, cluster, host);
+        end = await cluster.run("up", "--yes", "--skip-preview");
+      }
       if (!isEnded) await cluster.expectWorking(60_000);
       if (outage.isOver !== undefined) await waitFor(outage.isOver);
-      if (exitCode !== 0) await cluster.expect(0, "up", "--yes", "--skip-preview");
       isBroken = false;
       expect(diagnosis.exitCode, `a false all-clear:\n${diagnosis.output}`).not.to.equal(0);
       expect(isEnded, "ended by up alone").to.equal((outage.needsNextStep ?? outage.losesData) === undefined);

@@ -1,5 +1,6 @@
 // Builds the blockers for certificates that cannot be renewed on their node.
 
+import { kubeadmNameOf } from "../../../causes/certificates/expired";
 import type { FaultyCertificate } from "../../../certificates/plan/renewals";
 import { type CertificateRequest, isSignable, type Unsignable } from "../../../certificates/renewal";
 import { renderRequest } from "../../../certificates/request";
@@ -48,7 +49,7 @@ function nextStepOf(
     case "authority":
       return adviseCaRenewal(affected[0]?.renewableCa);
     case "clock":
-      return advice`correct the clock on ${node}, then run ${quorate("preview")} again`;
+      return adviseOnClock(node, affected);
     case "restart":
       return `stop the process on ${node} so that the kubelet restarts it: \`pkill -x 'kube-controller|kube-scheduler'\``;
     case "another-node":
@@ -56,6 +57,14 @@ function nextStepOf(
     default:
       return unreachable(needs);
   }
+}
+
+/** Without another node, only the operator can tell whether the clock is wrong now, or was wrong then. */
+function adviseOnClock(node: string, affected: readonly Pick<FaultyCertificate, "path">[]): Advice {
+  const names = affected.map(({ path }) => kubeadmNameOf(path));
+  const command = names.map((name) => `kubeadm certs renew ${name}`).join(" && ");
+  const renew = names.includes(undefined) ? "have these certificates signed again" : `run \`${command}\` there`;
+  return advice`check \`date -u\` on ${node}, and correct the clock if it is wrong; if it is right, ${renew}; then run ${quorate("up")}`;
 }
 
 function adviseCaRenewal(ca: Unsignable["renewableCa"]): Advice {

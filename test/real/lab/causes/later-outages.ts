@@ -41,6 +41,7 @@ export const laterOutages: readonly ReportedOutage[] = [
       kubeadm init phase kubeconfig all --config ${kubeadmConfig}
       sync`,
     isRebooted: true,
+    needsNextStep: "the new CA may be meant",
     shows: `pidof kubelet && ! openssl verify -CAfile $pki/ca.crt ${kubeletCertificate}`,
   },
   {
@@ -126,6 +127,7 @@ export const laterOutages: readonly ReportedOutage[] = [
       kubeadm init phase control-plane all --config ${kubeadmConfig}`),
     shows: staysDown("kube-apiserver"),
     isOver: `${kubectl} get secret site-secret`,
+    needsNextStep: "super-admin.conf is not declared, and keeps the new endpoint",
   },
   {
     name: "a control plane that was down after a power cut, and then a new cluster",
@@ -175,6 +177,7 @@ export const laterOutages: readonly ReportedOutage[] = [
       ${redate("apiserver-etcd-client", "etcd/ca", "1 day")}
       ${redate("etcd/server", "etcd/ca", "1 day")}`),
     shows: `sleep 10; ! ${kubectl} get --raw /readyz`,
+    needsNextStep: "a single node's clock cannot be compared with another",
   },
   {
     name: "a scheduler configuration that names no kubeconfig",
