@@ -117,6 +117,9 @@ export const longFiles: readonly string[] = [
   "stacks/every-key.test.ts",
   "cli/command-groups.test.ts",
   "cli/probe-timeout.test.ts",
+  "property/inventory.test.ts",
+  "property/recoverability.test.ts",
+  "simulator/drill/long-drill.test.ts",
 ];
 
 /** Returns the tier of a test file, given its path relative to test/. */

@@ -53,6 +53,8 @@ describe("reported outages on an adopted kubeadm node", function () {
     it(`end after ${outage.name}`, async () => {
       const [host] = lab.hosts;
       isBroken = true;
+      // An earlier case may have changed the declaration since the last backup.
+      if (outage.losesData) await cluster.expect(0, "backup", "create");
       await shell(`touch /root/outage-began\n${outage.make}`);
       if (outage.isRebooted === true) {
         await host.powerOff();

@@ -165,6 +165,9 @@ function judgeResponding(
       state: "wiped-running",
       evidence: [reported, `its files in ${member.dataDirectory} were deleted, and it will exit within 30 s`],
     };
+  // The status and the files are read at different times. The next observation shows whether the member has exited or started.
+  if (etcd.data.state !== "present" && etcd.data.state !== "unknown" && !status.isLearner)
+    return { state: "starting", evidence: [reported, ownEvidence(etcd)] };
   const isListed = quorum.nodes.includes(member.node);
   if (!isListed && status.leaderId === undefined) return { state: "isolated", evidence: [reported] };
   if (status.leaderId !== undefined && !isSameId(status.leaderId, quorum.leaderId)) {
