@@ -1,8 +1,8 @@
 // The only certificate parser. Converts PEM text or probe output into the facts that rules.ts checks.
 
 import { createHash, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
-import type { ObservedCertificate } from "./observation";
 import { memoizedByText } from "../core/memoized";
+import type { ObservedCertificate } from "./observation";
 
 /** Matches each PEM certificate in a string, including its marker lines. */
 export const pemCertificate = /-----BEGIN [A-Z ]*CERTIFICATE-----[\s\S]*?-----END [A-Z ]*CERTIFICATE-----/g;

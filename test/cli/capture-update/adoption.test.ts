@@ -7,8 +7,8 @@ import { parse, stringify } from "yaml";
 import { expectExit } from "../../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { etcdDeclaration } from "../../simulator/worlds";
-import { rewindAfterEach } from "../rewind";
 import { expectWording } from "../../wording";
+import { rewindAfterEach } from "../rewind";
 
 describe("a cluster that was recovered outside the stack", function () {
   this.timeout(180_000);
