@@ -195,7 +195,7 @@ export const etcdPages: readonly Readonly<Record<string, readonly TypedRow<EtcdR
       },
       { types: "ssh cp-0 sudo tar" },
       { types: "quorate salvage", hasOtherDetails: true, shows: /No loss was found/ },
-      { types: "quorate restore --roll-back", shows: isRestored },
+      { types: "quorate restore", shows: isRestored },
     ],
   },
   {

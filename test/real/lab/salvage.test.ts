@@ -39,9 +39,7 @@ describe("quorate salvage on a single real kubeadm node", function () {
     const output = expectExit(await project.run("salvage", "copy", "--output", "salvaged.db", "-s", project.stack), 0);
     expect(output).to.contain("has an invalid header").and.not.to.contain("swordfish");
     const printed = /quorate (restore [^`\n]+)/.exec(output)?.[1] ?? expect.fail(output);
-    const refusal = expectExit(await project.run(...printed.split(" "), "--yes"), 3);
-    const [id] = /discard-data-\w+/.exec(refusal) ?? expect.fail(refusal);
-    expectExit(await project.run(...printed.split(" "), "--yes", "--accept", id), 0);
+    expectExit(await project.run(...printed.split(" "), "--yes"), 0);
     await lab.waitHealthy();
     const password = await lab.kubectl("get secret login -o jsonpath={.data.password}");
     expect(Buffer.from(password, "base64").toString()).to.equal("swordfish");

@@ -165,11 +165,6 @@ function judgeResponding(
       state: "wiped-running",
       evidence: [reported, `its files in ${member.dataDirectory} were deleted, and it will exit within 30 s`],
     };
-  // The status and the files are read at different times. The next observation shows whether the member has exited or started.
-  // A running member whose files are incomplete may have its WAL in an undeclared directory.
-  const isIncomplete = etcd.data.state === "incomplete";
-  const lacksFiles = isIncomplete ? !etcd.service.hasProcess : !["present", "unknown"].includes(etcd.data.state);
-  if (lacksFiles && !status.isLearner) return { state: "starting", evidence: [reported, ownEvidence(etcd)] };
   const isListed = quorum.nodes.includes(member.node);
   if (!isListed && status.leaderId === undefined) return { state: "isolated", evidence: [reported] };
   if (status.leaderId !== undefined && !isSameId(status.leaderId, quorum.leaderId)) {
