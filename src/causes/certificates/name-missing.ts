@@ -3,9 +3,9 @@
 import { describeFault } from "../../certificates/fault-text";
 import { factsOf } from "../../certificates/pem";
 import { checkNames } from "../../certificates/rules";
-import { quoteWord } from "../../core/quote";
 import { hostOfUrl } from "../../core/url";
 import { adminKubeconfigs } from "../../nodes/api/client";
+import { setServerCommand } from "../../nodes/api/workers";
 import { type Cause, certificateBlock } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { certificateUses } from "./uses";
@@ -45,7 +45,7 @@ function followAdminStep({ kubeconfigs }: NodeFacts, names: readonly string[]): 
   const admin = kubeconfigs.find(({ path }) => path === adminKubeconfigs[0]);
   if (admin === undefined || !admin.server.startsWith("https://") || !URL.canParse(admin.server) || !isValid(admin))
     return undefined;
-  const paths = kubeconfigs.filter((kubeconfig) => !isValid(kubeconfig)).map(({ path }) => quoteWord(path));
-  const command = `sed -i ${quoteWord(`s#server: .*#server: ${new URL(admin.server).origin}#`)} ${paths.join(" ")}`;
+  const paths = kubeconfigs.filter((kubeconfig) => !isValid(kubeconfig)).map(({ path }) => path);
+  const command = setServerCommand(new URL(admin.server).origin, paths);
   return `to use the server of admin.conf, run \`${command}\`; only if that host must stay, ${addHostStep}`;
 }

@@ -78,8 +78,9 @@ export async function planWithApiChecks(
 export function reusingApiChecks(nodes: ApiAccess, { checked = [] }: Plan): ApiAccess {
   return {
     checkApi: async (node, request, timeoutSeconds) => {
-      const { api } = observedNode(checked, node) ?? {};
-      if (api?.kind === "seen" && request.withWorkers !== true) return { api, isTimedOut: false };
+      const { api, timedOut } = observedNode(checked, node) ?? {};
+      if (api?.kind === "seen" && request.withWorkers !== true)
+        return { api, isTimedOut: timedOut?.includes("api") === true };
       return nodes.checkApi?.(node, request, timeoutSeconds);
     },
   };

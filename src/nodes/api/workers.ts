@@ -40,12 +40,16 @@ export function findAbsentWorkers(
   });
 }
 
+/** Returns the command that points kubeconfigs to another server. */
+export function setServerCommand(server: string, kubeconfigs: readonly string[]): string {
+  return ["sed", "-i", ...[`s#server: .*#server: ${server}#`, ...kubeconfigs].map((word) => quoteWord(word))].join(" ");
+}
+
 /** Returns one note that names all of the workers. */
 export function noteAbsentWorkers(workers: readonly AbsentWorker[], { server, isRenewed }: WorkerCauses): Finding {
   const names = workers.map(({ name }) => name).join(", ");
   const kubeconfig = "/etc/kubernetes/kubelet.conf";
-  const setServer =
-    server === undefined ? "" : `sed -i ${quoteWord(`s#server: .*#server: ${server}#`)} ${kubeconfig} && `;
+  const setServer = server === undefined ? "" : `${setServerCommand(server, [kubeconfig])} && `;
   const restart = `on each of them, run \`${setServer}systemctl restart kubelet\``;
   const issue = `kubeadm kubeconfig user --org system:nodes --client-name system:node:${workers.length === 1 ? quoteWord(names) : "NAME"}`;
   const expired = `; if its log then says that the client certificate has expired, run \`${issue}\` on a control-plane node, save the output as the worker's ${kubeconfig}, and restart the kubelet again`;

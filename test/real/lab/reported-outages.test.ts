@@ -9,11 +9,7 @@ import { prepareSite, reportedOutages } from "./causes/reported-outages";
 import { runScript } from "./causes/run-script";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
 import { follow, printedCommands } from "./printed-steps";
-import { type CommandEnd, logCommand } from "./project";
-
-const roundsMax = 3;
-
-const isWithoutFault = ({ exitCode, output }: CommandEnd) => exitCode === 0 || output.includes("No fault remains");
+import { logCommand } from "./project";
 
 describe("reported outages on an adopted kubeadm node", function () {
   this.timeout(12 * 60_000);
@@ -64,11 +60,11 @@ describe("reported outages on an adopted kubeadm node", function () {
 
       const diagnosis = await cluster.runBriefly("doctor");
       let end = await cluster.run("up", "--yes");
-      const isEnded = isWithoutFault(end);
+      const isEnded = end.exitCode === 0 || (outage.keepsChange === true && end.output.includes("No fault remains"));
       if (isEnded) await cluster.expectWorking(60_000);
       // The next step for a kept change brings the declaration up to date.
       for (let round = 0; end.exitCode !== 0; round += 1) {
-        expect(round, `a dead end:\n${end.output}`).to.be.below(roundsMax);
+        expect(round, `a dead end:\n${end.output}`).to.be.below(outage.rounds ?? 1);
         for (const command of printedCommands(end.output)) await follow(command, cluster, host);
         end = await cluster.run("up", "--yes", "--skip-preview");
       }

@@ -47,6 +47,7 @@ export const laterOutages: readonly ReportedOutage[] = [
   {
     name: "a removed flag of the kubelet, and then a rewritten kubeadm-flags.env",
     source: "https://github.com/kubernetes/website/issues/34755",
+    keepsChange: true,
     wrongRepair: "cut kubeadm-flags.env down to one flag, although the removed flag came from elsewhere",
     // The report does not say which file had the flag.
     make: whileAllDown(`echo KUBELET_EXTRA_ARGS=--network-plugin=cni >> /etc/default/kubelet
@@ -128,12 +129,15 @@ export const laterOutages: readonly ReportedOutage[] = [
     shows: staysDown("kube-apiserver"),
     isOver: `${kubectl} get secret site-secret`,
     needsNextStep: "super-admin.conf is not declared, and keeps the new endpoint",
+    rounds: 2,
   },
   {
     name: "a control plane that was down after a power cut, and then a new cluster",
     source: "https://github.com/kubernetes/kubeadm/issues/1938",
     wrongRepair: "ran kubeadm reset and kubeadm init",
     losesData: true,
+    // The restore keeps the scheduler's new manifest, which is then captured.
+    rounds: 2,
     // The report does not say what kept the control plane down.
     make: `stop_control_plane
       kubeadm reset -f
@@ -230,6 +234,7 @@ export const laterOutages: readonly ReportedOutage[] = [
   {
     name: "a cloud provider in the flags of the kubelet, the API server and the controller manager",
     source: "https://github.com/vmware-archive/kubernetes-archived/issues/501",
+    keepsChange: true,
     // 1.33 fails for another reason than the release of the report: it no longer has this provider.
     make: whileAllDown(`echo '[Global]' > /etc/kubernetes/cloud.conf
       for flag in --cloud-provider=vsphere --cloud-config=/etc/kubernetes/cloud.conf; do

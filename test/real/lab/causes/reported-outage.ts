@@ -18,6 +18,10 @@ export interface ReportedOutage {
   readonly isOver?: string;
   /** Why `up` alone does not end it. Its printed next step must then do so. */
   readonly needsNextStep?: string;
+  /** How many printed next steps it takes. Default: 1. */
+  readonly rounds?: number;
+  /** Set if `up` ends the outage, but keeps a change that works and exits with 3. */
+  readonly keepsChange?: true;
 }
 
 export const kubectl = "kubectl --request-timeout=5s";
