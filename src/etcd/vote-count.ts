@@ -10,12 +10,12 @@ export interface VoteCount {
   readonly voting: ReadonlySet<string>;
 }
 
-/** Returns the current vote count. A partly observed voter could exit at any time, so it is not counted. */
+/** Returns the current vote count. A voter that is starting or was only partly observed could exit at any time, so it is not counted. */
 export function voteCountOf(quorum: EtcdQuorum, members: readonly AssessedMember[]): VoteCount {
-  const halfSeen = members.filter(({ state }) => state === "half-seen").map(({ node }) => node);
+  const unsure = members.filter(({ state }) => state === "half-seen" || state === "starting").map(({ node }) => node);
   return {
     voters: quorum.members.filter((member) => !member.isLearner).length,
-    voting: new Set(quorum.nodes.filter((node) => !halfSeen.includes(node))),
+    voting: new Set(quorum.nodes.filter((node) => !unsure.includes(node))),
   };
 }
 

@@ -50,6 +50,16 @@ it("planEtcd does not quarantine a voter that was only queried earlier than its 
   expect(conditionOf(status({ revision: 12_000 }))).to.equal("behind");
 });
 
+it("planEtcd waits for a wiped voter that has exited between its response and the look at its files", () => {
+  const exited: Change = (etcd) => ({ ...etcd, data: { ...etcd.data, state: "empty" } });
+  const views = change(viewsOf(3), "cp-0", exited);
+  expect(plan(views).assessment.clusterState.kind).not.to.equal("healthy");
+  for (const each of [views, change(views, "cp-2", status({ revision: 1 }), corrupt)]) {
+    const [first] = plan(each, true).steps;
+    expect(`${first.node} ${first.kind}`).to.match(/^cp-0 .*wait/i);
+  }
+});
+
 for (const part of parts) {
   describe(`planEtcd when a voter's ${part} section times out`, () => {
     it("does not report a healthy cluster, and names the missing section", () => {

@@ -3,7 +3,7 @@
 import { includesUrl } from "../../../core/url";
 import { type EtcdMemberState, type EtcdNodeView, type EtcdQuorum, observedViews } from "../../assessment";
 import { isSameId } from "../../member-id";
-import { answered, type EtcdMember } from "../../observation";
+import { answered, type EtcdMember, type EtcdObservation } from "../../observation";
 import { type EtcdMemberSettings, isListedAt } from "../../settings";
 import { isUnseen } from "./completeness";
 
@@ -120,4 +120,13 @@ const unwrittenRevisionsMax = 10_000;
 /** Checks whether the first list is definitely newer than `other`. A node's list is outdated if an address changed while it was down. */
 function isNewer({ revision }: ShownList, other: ShownList): boolean {
   return revision !== undefined && other.revision !== undefined && revision > other.revision + unwrittenRevisionsMax;
+}
+
+/** Checks whether a member lists the same IDs as the quorum. */
+export function listsSameMembers(etcd: EtcdObservation, quorum: EtcdQuorum): boolean {
+  const own = answered(etcd.members)?.map((entry) => entry.id);
+  const listed = quorum.members.map((entry) => entry.id);
+  return (
+    own !== undefined && own.length === listed.length && own.every((id) => listed.some((other) => isSameId(other, id)))
+  );
 }

@@ -18,7 +18,8 @@ import { type EtcdMemberSettings, isListedAt } from "../../settings";
 import { certificateFaults } from "./certificates";
 import { isUnseen, unobservedParts } from "./completeness";
 import { foreignCaFaults } from "./foreign-ca";
-import { entryOf, findElsewhere, unobservedStates } from "./listing";
+import { entryOf, findElsewhere, listsSameMembers, unobservedStates } from "./listing";
+import { hasNoDataInUse } from "./moved-data";
 import { findStartFailure } from "./start-failure";
 import { isLongRunning, withTimeouts } from "./timeouts";
 
@@ -165,6 +166,9 @@ function judgeResponding(
       state: "wiped-running",
       evidence: [reported, `its files in ${member.dataDirectory} were deleted, and it will exit within 30 s`],
     };
+  // The status and the files are read at different times. The next observation shows whether the member has exited or started.
+  if (!status.isLearner && hasNoDataInUse(etcd, member.name))
+    return { state: "starting", evidence: [reported, ownEvidence(etcd)] };
   const isListed = quorum.nodes.includes(member.node);
   if (!isListed && status.leaderId === undefined) return { state: "isolated", evidence: [reported] };
   if (status.leaderId !== undefined && !isSameId(status.leaderId, quorum.leaderId)) {
@@ -190,14 +194,6 @@ function judgeResponding(
       evidence: [reported, `key count ${keys ?? "unknown"}; the cluster is at revision ${quorum.revision}`],
     };
   return { state: "voting", evidence: [reported] };
-}
-
-function listsSameMembers(etcd: EtcdObservation, quorum: EtcdQuorum): boolean {
-  const own = answered(etcd.members)?.map((entry) => entry.id);
-  const listed = quorum.members.map((entry) => entry.id);
-  return (
-    own !== undefined && own.length === listed.length && own.every((id) => listed.some((other) => isSameId(other, id)))
-  );
 }
 
 /** Assesses a member that reports the right ids and leader but was not counted in the quorum. Its member list shows the reason. */

@@ -38,3 +38,12 @@ export function findMovedData(etcd: EtcdObservation, name: string): string | und
   const isEmpty = data.emptyPaths?.some((path) => path === used || path === dirname(used));
   return etcd.service.hasProcess || isDefault || isEmpty ? undefined : used;
 }
+
+/** Checks whether a member's declared directory lacks its files, and nothing shows that the member uses another directory. */
+export function hasNoDataInUse(etcd: EtcdObservation, name: string): boolean {
+  const { data, service, settings } = etcd;
+  // A running member whose files are incomplete may have its WAL in an undeclared directory.
+  const lacksFiles = data.state === "incomplete" ? !service.hasProcess : !["present", "unknown"].includes(data.state);
+  const used = (settings?.running ?? settings?.configured)?.dataDirectory ?? data.directory;
+  return lacksFiles && used === data.directory && findMovedData(etcd, name) === undefined;
+}
