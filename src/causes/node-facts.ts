@@ -220,7 +220,9 @@ function podFacts(
   const isOutdated = currentContainers.length === 0 && containers.some(({ state }) => state === "exited");
   // The runtime gives the reason "Unknown" to a container that a reboot ended. Its last log line explains nothing.
   const messages = currentContainers.flatMap(({ state, reason, message }) =>
-    message === undefined || state === "running" || reason === "Unknown" ? [] : [`${reason ?? ""}: ${message}`],
+    message === undefined || state === "running" || reason === "Unknown"
+      ? []
+      : [message.startsWith(`${reason}: `) ? message : `${reason ?? ""}: ${message}`],
   );
   // etcd may keep running when it cannot use its data, and report the problem only in its log.
   const logged =
