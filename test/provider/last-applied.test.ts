@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { type JsonObject, mapStrings, objectAt } from "../../src/core/json";
+import { recordedState } from "../../src/runs/state/etcd-history";
 import {
   advance,
   type Fault,
@@ -60,8 +61,9 @@ for (const [type, declared] of [
     it("may be absent: an older state is read, and a newer live version is still refused", async () => {
       const { lastApplied: _absent, ...old } = recorded;
       await ownerUpgrades();
-      const { lastApplied } = (await provider.read(type, inputs, old)).properties;
-      for (const entry of Object.values(lastApplied["cp-0"])) expect(entry).to.have.keys("declared", "live");
+      const { lastApplied } = recordedState((await provider.read(type, inputs, old)).properties);
+      for (const [pod, { declared, live, settings }] of Object.entries(recorded.lastApplied["cp-0"]))
+        expect(lastApplied["cp-0"][pod]).to.include({ declared, live, settings });
       expect(await provider.previewUpdate(type, old, inputs)).to.contain("version-newer-than-declared");
     });
 

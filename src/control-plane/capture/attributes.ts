@@ -12,12 +12,17 @@ import { type ObservedNode, valueIn } from "../../nodes/observation";
 import { findIdleReader } from "../../nodes/plan/failing-readers";
 import { diffFiles, entryFor } from "../../nodes/plan/file-drift";
 import { podName } from "../../nodes/pod";
+import { attributesGoBack } from "../plan/changes/former";
 import { runsPods } from "../plan/files/components";
 import { type CaptureHistory, hasEditedAttributes } from "./edits";
 import { hasUnappliedEdit, type KeptFile, type NodeUpdate, type Objection } from "./node-files";
 
 /** Returns `updated` with the live owners and modes, and the differences that remain. */
-export function adoptAttributes(update: NodeUpdate, updated: DeclaredFiles, { lastDeclared = {} }: CaptureHistory) {
+export function adoptAttributes(
+  update: NodeUpdate,
+  updated: DeclaredFiles,
+  { lastApplied, lastDeclared = {} }: CaptureHistory,
+) {
   const { node, declared, origin } = update;
   const files = { ...updated };
   const kept: KeptFile[] = [];
@@ -30,7 +35,8 @@ export function adoptAttributes(update: NodeUpdate, updated: DeclaredFiles, { la
     const mode = file.mode && live.mode && tightened(file.mode, live.mode, owner !== file.owner);
     if (owner === file.owner && mode === file.mode) continue;
     const isEdited =
-      hasEditedAttributes(objectAt(lastDeclared, node.node, "files", entryPath), file, live, entryPath !== path) ||
+      (hasEditedAttributes(objectAt(lastDeclared, node.node, "files", entryPath), file, live, entryPath !== path) &&
+        !attributesGoBack(lastApplied?.[node.node]?.[entryPath], file)) ||
       (old && origin?.isEntryEdited(node.node, entryPath) && hasUnappliedEdit(update, entryPath, old));
     const objection: Objection | undefined = isEdited
       ? { kind: "edited", reason: "its declaration has an edit that is not applied yet" }

@@ -6,7 +6,7 @@ import type { FileDeclaration } from "../../nodes/files/declaration";
 import type { ObservedNode } from "../../nodes/observation";
 import { podChanges } from "../../nodes/plan/drift";
 import { isSameSetting } from "../../nodes/plan/pod-diff";
-import { isPodEdited, podDigest } from "../plan/changes/applied-pods";
+import { isFormerPod, isPodEdited, podDigest } from "../plan/changes/applied-pods";
 import type { Cluster } from "../plan/changes/flag-rules";
 import { isVersionChange } from "../plan/differences/difference";
 import { allRejections } from "../plan/files/manifests";
@@ -36,7 +36,7 @@ export function objectToPodEdit(
       ? { kind: "unobserved", reason: `the records of earlier changes could not be read: ${node.files.reason}` }
       : { kind: "edited", reason: "its manifest in the project has an edit that `up` has not applied yet" };
   const digest = podDigest(wanted);
-  if (entry?.declared === undefined || entry.declared === digest || entry.former?.includes(digest)) return undefined;
+  if (entry?.declared === undefined || entry.declared === digest || isFormerPod(entry, wanted)) return undefined;
   // An earlier capture has changed the project too, but the node has those changes.
   const before = objectAt(lastDeclared, node.node, "staticPods", pod);
   const edits = podDigest(before) === entry.declared ? podChanges(before, wanted) : undefined;

@@ -19,6 +19,7 @@ import { diffFiles, entryFor, isAlteredProgram, staleReaders, withoutWriters } f
 import { entryPath, liveDigest } from "../plan/changes/applied-files";
 import { appliedFile, describeDamage, findUpgrades } from "../plan/changes/file-changes";
 import { apiServer, isWrittenByKubeadm, withVersions } from "../plan/changes/file-versions";
+import { isFormerFile } from "../plan/changes/former";
 import type { Comparison } from "../plan/changes/live-changes";
 import { needsHostsEntry, whyEndpointIsUnchecked } from "./hosts";
 
@@ -166,7 +167,7 @@ function changeObjection(update: NodeUpdate, drift: FileDrift, old: FileDeclarat
   const applied = appliedFile(node, path, old, comparison);
   const isCaptured = (text: string | undefined) =>
     text === undefined ? undefined : origin?.isAsCaptured(node.node, path, text);
-  const isApplied = applied?.declared === entryDigest(old);
+  const isApplied = applied?.declared === entryDigest(old) || isFormerFile(applied, old);
   const isEdited = hasUnappliedEdit(update, entryPath(drift), old);
   if (
     (!isApplied && applied?.live === liveDigest(node, path)) ||

@@ -3,6 +3,7 @@
 import type { Drift, Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { DeclaredPodNames } from "../../control-plane/inputs/live-inputs";
+import { withoutPodDigests } from "../../control-plane/plan/changes/applied-pods";
 import type { RecordedState } from "../../control-plane/plan/history";
 import { isUnrecordedAdoption } from "../../control-plane/plan/propose/adoption";
 import { driftFinding } from "../../control-plane/plan/report/drift-finding";
@@ -15,7 +16,7 @@ import { shortenMessage } from "../../core/shorten-message";
 import { containersOf, type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { manifestOf } from "../../nodes/plan/drift";
 import { podEvidence } from "../../nodes/plan/pod-health";
-import { etcdStateOutputs } from "./etcd-history";
+import { declaredNodes, etcdStateOutputs } from "./etcd-history";
 
 interface SeenControlPlane {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -40,10 +41,11 @@ export function controlPlaneOutputs(inputs: JsonObject, seen: SeenControlPlane):
     const etcdStatus = member === undefined ? {} : { etcd: member.state };
     return [node, { ...nodeStatus(observation, seen.podNames[node] ?? [], services), ...etcdStatus }] as const;
   });
+  const lastApplied = withoutPodDigests(seen.floor.lastApplied, declaredNodes(inputs));
   return {
     ...inputs,
     status: Object.fromEntries(status),
-    ...knownFields({ lastApplied: seen.floor.lastApplied, lastAuthorities: seen.floor.lastAuthorities }),
+    ...knownFields({ lastApplied, lastAuthorities: seen.floor.lastAuthorities }),
     ...(etcd === undefined ? {} : { etcdVerdict: etcd.clusterState.kind, ...etcdStateOutputs(seen.floor) }),
   };
 }

@@ -133,7 +133,7 @@ function isDigestOfSecret(path: string, secretPaths: readonly string[]): boolean
   const [, node = "", subject = "", field = ""] = parsePath(path).map(String);
   const isSecret = (...inner: string[]) => hasSecretAt({ secretPaths }, renderPath(["nodes", node, ...inner]));
   if (subject.startsWith("reader ")) return field === "files" && isSecret("files");
-  if (!["declared", "live", "former"].includes(field)) return false;
+  if (!["declared", "live", "former", "settings"].includes(field)) return false;
   if (subject.startsWith("/")) return isSecret("files", subject);
   // A StaticPod has its Pod in `pod`.
   return isSecret("staticPods", subject) || hasSecretAt({ secretPaths }, "pod");

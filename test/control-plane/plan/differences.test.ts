@@ -320,6 +320,36 @@ describe("the differences from the declaration", function () {
     expect((await repairs(site)).plan.blockers).to.have.lengthOf(2);
   });
 
+  it("keeps another operator's captured changes, although no `up` has applied the outdated checkout", async () => {
+    const site = await siteWithFiles();
+    const first = site.controlPlane;
+    const capture = (lastDeclared = first.nodes) => {
+      const observations = [observeNode(site.world, node, site.controlPlane)];
+      const history = { ...site.recorded, lastDeclared, backups: [] };
+      site.controlPlane = updateDeclaration(site.controlPlane, observations, history).declaration;
+    };
+    site.inject(hardened(), change(auditPolicy, "rules:", "omitStages: []\nrules:"));
+    site.inject(restart(apiServer));
+    capture();
+    const pulled = site.controlPlane;
+    site.inject(
+      change(auditPolicy, "Metadata", "RequestResponse"),
+      edited(node, apiServer, "token-auth=true", "token-auth=false"),
+    );
+    site.inject({ kind: "file-mode-set", node, path: kubeletConfiguration, mode: "0600" }, restart(apiServer));
+    capture();
+    const newest = site.controlPlane;
+    await site.settles();
+
+    site.controlPlane = pulled;
+    site.inject(typo);
+    await repairs(site);
+    const kept = [apiServer, auditPolicy, kubeletConfiguration].map((subject) => `${subject} working-change`);
+    expect(kindsOf(site)).to.have.members(kept);
+    capture(newest.nodes);
+    expect(site.preview().drifts).to.deep.equal([]);
+  });
+
   it("suspects its own edit of a failure, and goes back from it without consent", async () => {
     const site = await Site.adopted(1);
     site.declarePassword(apiServer, "0ld-passw0rd");

@@ -86,7 +86,7 @@ describe("consents under the Pulumi CLI", function () {
     const ids = idsIn(expectExit(await quorate("preview"), 3));
     const output = expectExit(await quorate("up", "--yes", ...ids.flatMap((id) => ["--accept", id])), 0);
     expect(output).to.contain("Accepted risks:");
-    expect(idsIn(expectExit(await pulumi("stack", "export"), 0))).to.be.empty;
+    expect(idsIn(expectExit(await pulumi("stack", "export", "--stack", "prod"), 0))).to.be.empty;
     expectExit(await pulumi("preview", "--expect-no-changes"), 0);
   });
 });

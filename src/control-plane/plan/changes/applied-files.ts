@@ -14,22 +14,13 @@ import { diffFiles } from "../../../nodes/plan/file-drift";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { declareCredentials } from "../../discover/credentials";
 import { apiServer, isNewer, isWrittenByKubeadm, liveVersions, unknownVersions, type Versions } from "./file-versions";
+import { fileSettings, withFormer } from "./former";
 import type { PodContainer } from "./live-pod";
 
 type AppliedFiles = LastApplied[string];
 
 /** The entry that lists the files which have differed at every `up` so far. */
 export const neverAppliedKey = "never applied";
-
-/** An older checkout is recognized for this many edits. */
-const formerMax = 8;
-
-/** Returns the field that lists the earlier declarations, newest first. */
-export function formerField(earlier: AppliedFiles[string] | undefined, declared: string): { readonly former?: string } {
-  const all = [earlier?.declared, ...(earlier?.former?.split(" ") ?? [])];
-  const former = all.filter((digest) => digest && digest !== declared).slice(0, formerMax);
-  return former.length === 0 ? {} : { former: former.join(" ") };
-}
 
 /** Identifies what is on the node. */
 export function liveDigest(node: ObservedNode, path: string): string {
@@ -89,7 +80,7 @@ export function recordFiles(
     if (file.kind === "issued" || file.kind === "key") {
       const hasBytes = file.kind === "key" && file.fingerprint === `sha256:${observedFile(node, path)?.sha256}`;
       if (hasBytes || (credentials[path] && entryDigest(credentials[path]) === entryDigest(file)))
-        records[path] = { declared: entryDigest(file), ...attributes };
+        records[path] = withFormer(earlier, { declared: entryDigest(file), ...attributes });
       continue;
     }
     const known = { ...unknownVersions(file), ...file.versions, ...appliedVersions(earlier, "liveWith") };
@@ -101,14 +92,14 @@ export function recordFiles(
     const holdsCredential = (text = ""): boolean => mayHoldCredential(path, text);
     const hasOwnCredential =
       holdsCredential(observedFile(node, path)?.text) && !holdsCredential("content" in file ? file.content : "");
-    records[path] = {
+    records[path] = withFormer(earlier, {
       declared: entryDigest(file),
+      settings: fileSettings(file),
       ...(!isPattern(path) && !hasOwnCredential && { live: liveDigest(node, path) }),
       ...attributes,
-      ...formerField(earlier, entryDigest(file)),
       liveWith: String(new URLSearchParams(live)),
       capturedWith: String(new URLSearchParams(file.versions)),
-    };
+    });
   }
   // A file that is no longer declared keeps its record until it is archived. That shows that its removal is an edit.
   for (const [path, earlier] of Object.entries(previous ?? {})) {

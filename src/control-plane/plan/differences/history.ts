@@ -6,14 +6,15 @@ import type { LastApplied } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
 import { liveDigest, neverAppliedKey } from "../changes/applied-files";
 import { isPodEdited } from "../changes/applied-pods";
+import { attributesGoBack, isFormerFile } from "../changes/former";
 import { manifestPod } from "../changes/live-pod";
 import { declaredAt } from "../files/changes";
 import { hasOldManifest } from "../files/manifests";
 import type { Difference } from "./difference";
 
 /**
- * Checks whether the node still has what the last `up` left, so that only the declaration has changed. A declaration that was applied
- * before is no edit: it may come from an outdated checkout.
+ * Checks whether the node still has what the last `up` left, so that only the declaration has changed. A declaration that only
+ * takes recent changes back is no edit: it may come from an outdated checkout.
  */
 export function isEdit(difference: Difference, applied: LastApplied | undefined): boolean {
   const { at, part, subject } = difference;
@@ -26,12 +27,13 @@ export function isEdit(difference: Difference, applied: LastApplied | undefined)
   }
   const file = declaredAt(at, subject);
   const live = observedFile(at.node, subject);
-  if (part === "attributes") return entry?.attributes === `${live?.owner} ${live?.mode}`;
+  if (part === "attributes")
+    return entry?.attributes === `${live?.owner} ${live?.mode}` && !attributesGoBack(entry, file);
   if (entry === undefined) {
     const hasFiles = Object.keys(entries).some((key) => key.startsWith("/"));
     return hasFiles && at.declared.files?.[subject] !== undefined && entries[neverAppliedKey]?.[subject] === undefined;
   }
-  if (file === undefined || entry.former?.includes(entryDigest(file))) return false;
+  if (file === undefined || isFormerFile(entry, file)) return false;
   // Other programs write the rest of a hosts file.
   const isUnchanged =
     file.kind === "shared" || (entry.live ?? liveDigest(at.node, subject)) === liveDigest(at.node, subject);
