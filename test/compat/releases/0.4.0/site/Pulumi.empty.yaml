@@ -1,1 +1,1 @@
-encryptionsalt: v1:KhyeU506vLI=:v1:SecLUoVBpZAlwKke:oZPWDUSyb5EhHosD/2jB74ChZYYZqQ==
+encryptionsalt: v1:0nKdJ8sMWmQ=:v1:soCOKzJslrLlm0CU:X55vA8D4l9p6ymxtZxCVKXFbFecURQ==

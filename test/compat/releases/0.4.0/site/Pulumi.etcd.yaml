@@ -37,4 +37,4 @@ config:
         peerUrl: https://10.0.0.13:2380
         clientUrl: https://10.0.0.13:2379
   quorate:files: /tmp/site/files
-encryptionsalt: v1:Sasz5INXXDA=:v1:ZYURBWdkmXmOE2aV:ilx6tImUs21CqQ7Z1raPCQXqoUyjmA==
+encryptionsalt: v1:sqbnxhL4GeM=:v1:NGQS5rnG6MgK6S96:4eUPpLWY6z32iPAhENTCLVnV/RBIOA==

@@ -21,5 +21,5 @@ config:
       values:
         address: 10.0.0.13
   site:token:
-    secure: v1:MB5Ps8MAIzd2L0mh:39+pbMuWVCfSVhsH6v3BxG+UUR7u+nAv2CI5mORCR9w=
-encryptionsalt: v1:qrLJSYeEDaw=:v1:lDpFsPvqP/q2X0M7:qpR5vA0IdXOc27w07IEIEQ5xmMkv2w==
+    secure: v1:jbwDXPqJtwJLquJw:mXQ5IwodWRGeF1uWGwE7Zk3c5mKy1iB4RfUE7/mU16U=
+encryptionsalt: v1:5R8pCufielU=:v1:x4dyD1lub4VePs58:pZ9vv/qYKbY7PF0GS0DQvn6pCUnquQ==

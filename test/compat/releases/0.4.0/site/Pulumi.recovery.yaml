@@ -8,4 +8,4 @@ config:
   quorate:brokenControlPlane:
     - m1
   quorate:run: false
-encryptionsalt: v1:jv92TodAOio=:v1:ebjpPZKThxBtLJ3w:5ryF72hU62APWJ9OZ8TH4d2+oHQLEw==
+encryptionsalt: v1:0Hu1my3SL88=:v1:4UNb6jhLUoPRmB2L:spFpWCiMMF9fGHUvgsiOaDTvXcPinA==

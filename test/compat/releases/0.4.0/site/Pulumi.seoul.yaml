@@ -1,1 +1,1 @@
-encryptionsalt: v1:FzHlFHEDfz4=:v1:rInvi5qEty7OJy9l:4uEODdm5V+n24zRXSudCs+BOKuIkvA==
+encryptionsalt: v1:XQJqf4zwHx4=:v1:kEKGqQBMdHwNG6jZ:ANcTuvxOrm0li5STM8r03UvnaSaH5w==
