@@ -50,7 +50,7 @@ describe("quorate doctor on a stack", function () {
     const { output } = await doctor("--report", "night.html", "--bundle", "night.tgz", "--anonymous");
     expectLines(output, "night.tgz");
     const page = fs.readFileSync(path.join(site.project.folder, "night.html"), "utf8");
-    expect(page).to.contain("Node health check").and.contain("cp-1: ");
+    expect(page).to.contain("Node health check").and.contain("cp-1: ").and.contain("Do this first");
     expect(fs.existsSync(path.join(site.project.folder, "night.tgz"))).to.equal(true);
   });
 

@@ -46,6 +46,7 @@ describe("the diagnosis of one cause", function () {
     ["a typo in every API server", each(all, typo("kube-apiserver")), "down"],
     ["a full disk", ofMember("disk-full", "cp-1"), "up"],
     ["a wiped member", each(["cp-1"], { kind: "etcd-data-lost", state: "empty" }), "up"],
+    ["a damaged member", ofMember("etcd-data-damaged", "cp-1"), "up"],
     ["two damaged members", ofMember("etcd-data-damaged", "cp-1", "cp-2"), "down"],
     ["two machines without power", each(["cp-1", "cp-2"], { kind: "power-lost" }), "unknown"],
     ["no machine with power", each(all, { kind: "power-lost" }), "unknown"],

@@ -57,7 +57,7 @@ describe("quorate up --report", function () {
     expect((await quorate(project, words)).code).to.equal(0);
     const again = fs.readFileSync(file, "utf8");
     expect(again).to.contain("nothing was changed").and.not.to.contain("# effect:");
-    expect(again).to.contain("7/7 up");
+    expect(again).to.contain("7/7 healthy");
     expect(fs.statSync(file).mode & 0o777).to.equal(0o600);
   });
 

@@ -213,6 +213,7 @@ function writeOutputFiles(
     const { currentRunAuthor } = require("../../stack/run-history") as typeof import("../../stack/run-history");
     const page = renderReport([reportOfDoctor(result)], { ...currentRunAuthor(), atMs: Date.now() });
     writeFileSync(resolve(context.cwd, report), page, { mode: 0o600 });
+    context.stderr.write(`wrote ${resolve(context.cwd, report)}\n`);
   }
   if (bundle === undefined) return;
   const { bundleFiles, writeBundle } = require("../../runs/doctor/bundle") as typeof import("../../runs/doctor/bundle");

@@ -51,11 +51,17 @@ export function isRepaired(cause: Finding, { drifts, steps }: Plan, node: Observ
   if (steps.some((step) => archivesCause(step, cause, node) || replacesKey(step, cause))) return true;
   const endsOldPod = (step: Step) => step.kind === "restartPod" && isAboutPod(step, where, cause.about ?? "");
   if (code === "port-taken" && steps.some(endsOldPod)) return true;
+  if (code === "etcd-data-damaged" && replacesMember(steps, where)) return true;
   // A drift alone is no repair: its steps may be held back.
   if (steps.length > 0 && own.some(({ kind }) => kind === driftsOfCauses[code])) return true;
   const changed = steps.flatMap((step) => (step.node === where ? changedPaths(step) : []));
   const written = own.filter(isFileDrift).filter((drift) => changed.includes(drift.path));
   return changed.includes(findDisposableFile(node, cause)?.path ?? "") || isRepairedByFile(cause, written);
+}
+
+function replacesMember(steps: readonly Step[], node: string): boolean {
+  const added = steps.findIndex(({ kind }) => kind === "etcdAddMember");
+  return added >= 0 && steps.slice(added).some((step) => step.kind === "etcdStartMember" && step.node === node);
 }
 
 function replacesKey(step: Step, { where, path }: Finding): boolean {
@@ -88,6 +94,7 @@ export function withRepairAdvice(
       plan.steps.some((step) => step.node === where && !isWait(step) && matches(step));
     // A stopped runtime hides its containers, which does not keep `up` from starting it.
     const isRefused = plan.blockers.some((blocker) => blocker.where === where && blocker.section !== "containers");
+    if (kind === "etcd-certificate-expired") return !isRefused && plans((step) => step.kind === "renewCertificates");
     if (severity !== "fault" || node === undefined || !plans(() => true) || isRefused) return false;
     const starts = (component = "") =>
       plans((step) => "service" in step && componentOfService(step.service) === component);

@@ -52,7 +52,10 @@ export function briefFindings(findings: readonly StoredFinding[]): readonly Stor
     .filter((finding) => !isExplained(finding, findings))
     .map((finding) => {
       const { evidence: _evidence, explains: _explains, ...headline } = finding;
-      return depthOf(finding) > depth ? headline : finding;
+      if (depthOf(finding) > depth) return headline;
+      const { evidence, ...rest } = finding;
+      // The cause may quote the whole log line, except for a word such as "panic".
+      return evidence && finding.cause.includes(evidence.replace(/^\w+: /, "")) ? rest : finding;
     });
 }
 

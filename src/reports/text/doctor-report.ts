@@ -1,9 +1,10 @@
 // Builds the report of a `doctor` run.
 
+import { adviceText } from "../../core/advice";
 import { findingParts, findingSentence } from "../../core/finding-text";
 import type { Report } from "../report";
 import type { RunResult } from "../run-result";
-import { actionOfParts, notesOf } from "./html/parts";
+import { actionOf, actionOfParts, notesOf } from "./html/parts";
 
 export function reportOfDoctor({
   about,
@@ -14,6 +15,7 @@ export function reportOfDoctor({
   findings,
   seconds,
   exitCode,
+  next,
 }: RunResult): Report {
   const faults = findings.filter(({ severity }) => severity === "fault");
   const notes = findings.filter(({ severity }) => severity === "note");
@@ -26,7 +28,10 @@ export function reportOfDoctor({
     author: undefined,
     startsAt: undefined,
     seconds,
-    actions: faults.map(findingParts).map(actionOfParts),
+    actions: [
+      ...(next === undefined ? [] : [actionOf({ title: "Do this first", what: adviceText(next.nextStep) })]),
+      ...faults.map(findingParts).map(actionOfParts),
+    ],
     figures: [],
     tallies: [],
     lanes: [],

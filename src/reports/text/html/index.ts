@@ -139,7 +139,7 @@ function viewOfPlaces(places: readonly ReportPlace[]): readonly object[] {
   return [...alike.values()].map((group) => {
     const [{ items } = { items: [] }] = group;
     const up = items.filter(({ health }) => health === "up").length;
-    const count = `${up}/${items.length} up${group.length > 1 ? " on each" : ""}`;
+    const count = `${up}/${items.length} healthy${group.length > 1 ? " on each" : ""}`;
     return { name: group.map(({ name }) => name).join(", "), count, groups: groupsOf(items) };
   });
 }
