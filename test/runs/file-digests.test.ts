@@ -63,10 +63,12 @@ describe("the digest of a file that may hold a credential", function () {
   });
 
   it("stays encrypted in the state after the declared file has lost its password", () => {
-    const secret = { [signatureKey]: secretSignature, value: "0123456789abcdef" };
-    const outputs = (declared) => ({ lastApplied: { "cp-1": { [runtime]: { declared } } } });
-    const known = withRecordedDigests(unwrapProperties({}), unwrapProperties(outputs(secret)));
-    expect(wrapSecrets(outputs(secret.value), known)).to.deep.equal(outputs(secret));
+    const secret = (value) => ({ [signatureKey]: secretSignature, value });
+    const outputs = (entry) => ({ lastApplied: { "cp-1": { [runtime]: entry } } });
+    const entry = { declared: "0123456789abcdef", settings: "0a1b2c,3d4e5f", former: "6a7b8c,9d0e1f 2a3b4c" };
+    const known = withRecordedDigests(unwrapProperties({}), unwrapProperties(outputs(mapValues(entry, secret))));
+    const later = { ...entry, former: "5d6e7f 6a7b8c,9d0e1f" };
+    expect(wrapSecrets(outputs(later), known)).to.deep.equal(outputs(mapValues(later, secret)));
   });
 
   it("is not in a support bundle, as part of a change's record", () => {

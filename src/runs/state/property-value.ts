@@ -123,7 +123,9 @@ export function wrapSecrets(
 
 /** Adds the secret digests in the state. A node keeps its record of a file until it has the new content, which may be no secret. */
 export function withRecordedDigests(inputs: PlainProperties, recorded: PlainProperties | undefined): PlainProperties {
-  const digests = (recorded?.secretTexts ?? []).filter((text) => /^(sha256:)?[\da-f]{16}$/.test(text));
+  const digests = (recorded?.secretTexts ?? [])
+    .filter((text) => /^(sha256:)?[\da-f]{6,16}([ ,][\da-f]{6,16})*$/.test(text))
+    .flatMap((text) => text.split(" "));
   return { ...inputs, secretTexts: [...inputs.secretTexts, ...digests] };
 }
 
