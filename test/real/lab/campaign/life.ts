@@ -89,8 +89,13 @@ export class Life {
   }
 
   private async capture(): Promise<void> {
+    const command = ["capture", "--update", "--yes"];
+    const { exitCode, output } = await this.site.cluster.run(...command);
+    if (exitCode === 0) return;
+    // The other operator's old checkout may have removed a harmless file that this one declares. The output then asks for a repair.
+    if (output.includes("is not adopted: it is missing")) await this.repair("first");
     // A pod that has just restarted is adopted once it is ready.
-    const isCaptured = () => this.site.cluster.expect(0, "capture", "--update", "--yes");
+    const isCaptured = () => this.site.cluster.expect(0, ...command);
     await waitUntil("the change is captured", isCaptured, { deadlineMs: 120_000, everyMs: 5000 });
   }
 
