@@ -61,7 +61,9 @@ export function isRepaired(cause: Finding, { drifts, steps }: Plan, node: Observ
 
 function replacesMember(steps: readonly Step[], node: string): boolean {
   const added = steps.findIndex(({ kind }) => kind === "etcdAddMember");
-  return added >= 0 && steps.slice(added).some((step) => step.kind === "etcdStartMember" && step.node === node);
+  return (
+    added >= 0 && steps.some((step, index) => index > added && step.kind === "etcdStartMember" && step.node === node)
+  );
 }
 
 function replacesKey(step: Step, { where, path }: Finding): boolean {

@@ -160,7 +160,7 @@ describe("a repair with ignoreChanges", function () {
     const ignoreChanges = ['nodes.*.staticPods["kube-apiserver"].spec.containers[0].image'];
     const controlPlane = { ...etcdDeclaration(), ignoreChanges };
     const applied = recordApplied(undefined, controlPlane, observe(kubeadmWorld(), controlPlane));
-    expect(applied["cp-0"]["kube-apiserver"]).to.have.keys("live", "declared");
+    expect(applied["cp-0"]["kube-apiserver"]).to.have.keys("live", "declared", "settings");
     expect(applied["cp-0"]["kube-scheduler"]).to.have.property("image kube-scheduler");
   });
 });

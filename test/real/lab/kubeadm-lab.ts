@@ -48,8 +48,10 @@ interface KubeadmOptions {
   readonly from?: SavedCluster;
 }
 
-interface SavedCluster {
+export interface SavedCluster {
   readonly directory: string;
+  /** The subnet that the disks' addresses are in. Default: the lab's usual one. */
+  readonly subnet?: string;
   /** Runs for each control-plane node while its pods start. */
   afterBoot?(host: LabHost): Promise<void> | undefined;
 }
@@ -108,7 +110,7 @@ export async function openKubeadmLab(
       ]);
     },
     images: images.directory,
-    slot: kubeadmSlot,
+    slot: Number(options.from?.subnet?.split(".")[2] ?? kubeadmSlot),
   });
   try {
     const hosts = site.hosts.slice(0, options.nodes);
@@ -150,6 +152,7 @@ async function startCluster(
 }
 
 async function bootSaved(lab: KubeadmLab, machines: readonly LabHost[], saved: SavedCluster): Promise<void> {
+  if ((saved.subnet ?? lab.subnet) !== lab.subnet) throw new Error(`another lab uses the subnet ${saved.subnet}`);
   await Promise.all(machines.map((host) => host.powerOff()));
   await loadDisks(machines, saved.directory);
   await lab.snapshot();

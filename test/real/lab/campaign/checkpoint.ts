@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import type { SavedCluster } from "../kubeadm-lab";
 import type { AdoptedLifelikeLab } from "../lifelike/adopted";
 import { saveDisks } from "../saved-disks";
 
@@ -19,12 +20,13 @@ export class Checkpoint {
     this.events = Math.max(0, ...fs.readdirSync(directory).map(Number).filter(Number.isInteger));
   }
 
-  /** Puts the saved project in place, and returns the directory of the saved disks. Undefined for a new campaign. */
-  restore(): string | undefined {
+  /** Puts the saved project in place, and returns the saved cluster. Undefined for a new campaign. */
+  restore(): SavedCluster | undefined {
     fs.rmSync(this.projectFolder, { recursive: true, force: true });
     if (this.events === 0) return undefined;
-    fs.cpSync(path.join(this.directory, String(this.events), "project"), this.projectFolder, copy);
-    return path.join(this.directory, String(this.events), "disks");
+    const saved = (name: string) => path.join(this.directory, String(this.events), name);
+    fs.cpSync(saved("project"), this.projectFolder, copy);
+    return { directory: saved("disks"), subnet: fs.readFileSync(saved("subnet"), "utf8") };
   }
 
   async save({ lab, witness }: AdoptedLifelikeLab, events: number): Promise<void> {
@@ -33,6 +35,7 @@ export class Checkpoint {
     await witness.whilePaused(() => lab.snapshot());
     await saveDisks([...lab.hosts, lab.worker], "snapshot", path.join(partial, "disks"));
     fs.cpSync(this.projectFolder, path.join(partial, "project"), copy);
+    fs.writeFileSync(path.join(partial, "subnet"), lab.subnet);
     fs.renameSync(partial, path.join(this.directory, String(events)));
     for (const name of fs.readdirSync(this.directory).filter((other) => Number(other) < events))
       fs.rmSync(path.join(this.directory, name), { recursive: true });

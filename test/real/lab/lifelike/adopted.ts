@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { AdoptedCluster } from "../adopted-cluster";
 import { signCertificates } from "../kubeadm-etcd";
+import type { SavedCluster } from "../kubeadm-lab";
 import type { KubernetesRelease } from "../kubeadm-releases";
 import { type LabHost, type LifelikeLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "../lab";
 import { logCommand } from "../project";
@@ -18,7 +19,7 @@ interface Resumption {
   readonly release: KubernetesRelease;
   readonly projectFolder: string;
   /** Fills `projectFolder`, and returns the directory of the saved disks, if there are any. */
-  restore(): string | undefined;
+  restore(): SavedCluster | undefined;
   afterBoot(host: LabHost): Promise<void> | undefined;
 }
 
@@ -34,7 +35,7 @@ export class AdoptedLifelikeLab {
     before(async function () {
       this.timeout(openTimeoutMs);
       const saved = resumption?.restore();
-      const from = saved === undefined ? undefined : { directory: saved, afterBoot: resumption.afterBoot };
+      const from = saved === undefined ? undefined : { ...saved, afterBoot: resumption.afterBoot };
       site.lab = labOrSkip(this, await openKubeadmLab({ nodes, lifelike: true, from, release: resumption?.release }));
       site.witness = await Witness.start(site.lab);
       site.cluster = await AdoptedCluster.of(site.lab, resumption?.projectFolder);
