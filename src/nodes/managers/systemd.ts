@@ -62,10 +62,15 @@ export function parseUnit(exitCode: number, text: string, journal = ""): Service
       isMasked: read("UnitFileState") === "masked" || undefined,
       atBoot: bootState(read("UnitFileState"), read("PulledInAtBoot")),
       startedAtSeconds: state === "running" ? parseTimestamp(read("ActiveEnterTimestamp")) : undefined,
-      restarts: /^[1-9][0-9]{0,8}$/.test(read("NRestarts")) ? Number(read("NRestarts")) : undefined,
+      restarts: currentRestarts(read("ActiveState"), read("NRestarts")),
       lastWords: lastError(journal.split("\n"))?.trim(),
     }),
   };
+}
+
+/** systemd keeps the count of a stopped unit until its next start. It says nothing about whether that start will fail. */
+export function currentRestarts(activeState: string, count: string): number | undefined {
+  return activeState !== "inactive" && /^[1-9][0-9]{0,8}$/.test(count) ? Number(count) : undefined;
 }
 
 /** Static, indirect, generated and alias units cannot be enabled. `pulledIn` is the probe's answer to whether another unit starts it. */

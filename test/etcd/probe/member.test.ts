@@ -40,6 +40,12 @@ describe("parseEtcdMember", () => {
     expect(service).to.deep.equal({ state: "failed", isPaused: true, restarts: 7, hasProcess: false, detail });
   });
 
+  it("counts no restarts for a unit that was stopped, although systemd still does", () => {
+    const shown = "LoadState=loaded\nActiveState=inactive\nSubState=dead\nResult=success\nNRestarts=4";
+    const { service } = observe("systemd", { service: sectionLine(`unit ${btoa("etcd.service")} 0`, shown) });
+    expect(service).to.include({ state: "stopped", restarts: 0 });
+  });
+
   it("reads the state, process and quota of a monit process, and the membership in its wrapper script", () => {
     const summary =
       "The Monit daemon 5.2.5 uptime: 1m\n\nProcess 'etcd'  not monitored\nProcess 'kube-apiserver'  running\n";

@@ -3,7 +3,7 @@
 import { knownFields } from "../../../core/known-fields";
 import { decodeText, recordsOf, valuesOf } from "../../../core/probe-output";
 import type { NodeDiagnostics } from "../../diagnostics";
-import { parseTimestamp } from "../../managers/systemd";
+import { currentRestarts, parseTimestamp } from "../../managers/systemd";
 
 type Line = NonNullable<NodeDiagnostics["units"]>[number]["lines"][number];
 
@@ -22,7 +22,7 @@ export function parseUnits(stdout: string): NonNullable<NodeDiagnostics["units"]
       name,
       ...(read("ActiveState") === "active" && Number.isFinite(upSeconds) ? { upSeconds: Math.round(upSeconds) } : {}),
       state: `${read("ActiveState")} (${read("SubState")})`,
-      restarts: Number(read("NRestarts")) || 0,
+      restarts: currentRestarts(read("ActiveState"), read("NRestarts")) ?? 0,
       isMasked: read("UnitFileState").startsWith("masked") || read("LoadState") === "masked",
       ...knownFields({
         isDisabled: read("UnitFileState") === "disabled" || undefined,
