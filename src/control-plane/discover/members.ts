@@ -177,11 +177,12 @@ function byList({ hosts, views, installed, mayLeaveOut }: Site, list: readonly E
     (node) => !members.has(node) && !withoutEtcd.some((view) => view.node === node),
   );
   if (without.length === 1 && left().length === 1) claim(without[0] ?? "", () => true);
-  const [unmatched] = left().filter(({ name }) => name !== "");
-  if (unmatched !== undefined && !mayLeaveOut) {
-    const where = unmatched.peerUrls.join(", ");
-    const reason = `member ${unmatched.name} at ${where} is not on any of the specified nodes`;
-    return { kind: "unclear", reason, nextStep: "add that member's node with --node" };
+  const unmatched = left().filter(({ name }) => name !== "");
+  if (unmatched.length > 0 && !mayLeaveOut) {
+    const names = unmatched.map(({ name, peerUrls }) => `member ${name} at ${peerUrls.join(", ")}`).join(" and ");
+    const [verb, nodes] = unmatched.length === 1 ? ["is", "that member's node"] : ["are", "their nodes"];
+    const reason = `${names} ${verb} not on any of the specified nodes`;
+    return { kind: "unclear", reason, nextStep: `add ${nodes} with --node` };
   }
   const declared = [...members].map(([node, { name, peerUrls, clientUrls }]): readonly [string, MemberInput] => {
     const [peerUrl = ""] = peerUrls;

@@ -34,7 +34,7 @@ import { checkDiscoveredRecovery } from "../discovered-recovery";
 import { BackupKeySearch } from "../open/backup-keys";
 import { nodeObserver, observeUndeclaredNodes, type WaitingSign } from "../open/observer";
 import { findRestoreOffers, offersWithoutDead, type RestoreOffer } from "./restore-offers";
-import { isFault } from "./result";
+import { etcdNotAssessedKind, isFault } from "./result";
 
 export interface ClusterNodes {
   readonly nodes: ControlPlaneWithRoles;
@@ -236,7 +236,7 @@ function etcdNotAssessed(etcd: DiscoveredEtcd, observations: readonly NodeObserv
     return status !== undefined && status.leaderId === undefined;
   });
   const cause = "could not assess the members";
-  if (leaderless.length === 0) return [note("etcd-not-assessed", "etcd", cause, details)];
+  if (leaderless.length === 0) return [note(etcdNotAssessedKind, "etcd", cause, details)];
   const names = leaderless.map(({ node }) => node).join(", ");
-  return [fault("etcd-not-assessed", "etcd", `etcd on ${names} has no leader; ${cause}`, details)];
+  return [fault(etcdNotAssessedKind, "etcd", `etcd on ${names} has no leader; ${cause}`, details)];
 }

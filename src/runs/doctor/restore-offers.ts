@@ -1,11 +1,13 @@
 // Finds the sources from which a cluster without a project can be restored, if it has lost its quorum or its data.
 
 import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
+import { findLeftOutMembers } from "../../control-plane/discover/left-out";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
 import { planLive } from "../../control-plane/doctor/live-plan";
 import { actionsOf } from "../../core/advice";
 import { nameRisk } from "../../core/consent/risk";
 import type { RestoreAction } from "../../core/next-action";
+import { hostOfUrl } from "../../core/url";
 import { observedViews } from "../../etcd/assessment";
 import { etcdRestoreSchema } from "../../etcd/declaration";
 import { isEmptyStore } from "../../etcd/plan/adopt";
@@ -42,14 +44,23 @@ export async function offersWithoutDead(
   const known = { mayLeaveOut: true };
   const rest = await discoverControlPlane(withoutNodes(nodes, dead), nodeObserver(), undefined, known);
   const accept = leftOutRisks(rest).map((risk) => nameRisk(risk).id);
-  const [offer] = accept.length === 0 ? [] : findRestoreOffers(rest);
-  if (offer === undefined) return [];
-  const title = `only if ${dead.join(" and ")} cannot be brought back: ${offer.title}`;
-  return [{ ...offer, title, accept, caution: beforePowerOn(dead) }];
+  const [offer] = accept.length === 0 ? [] : findSources(rest);
+  return offer === undefined ? [] : [{ ...onlyIfGone(offer, dead), accept, caution: beforePowerOn(dead) }];
+}
+
+function onlyIfGone(offer: RestoreOffer, machines: readonly string[]): RestoreOffer {
+  if (machines.length === 0) return offer;
+  return { ...offer, title: `only if ${machines.join(" and ")} cannot be brought back: ${offer.title}` };
 }
 
 /** Returns the sources to restore from, newest data first. Empty if the cluster needs no restore. */
-export function findRestoreOffers({ controlPlane, observations }: DiscoveredControlPlane): readonly RestoreOffer[] {
+export function findRestoreOffers(discovered: DiscoveredControlPlane): readonly RestoreOffer[] {
+  const leftOut = findLeftOutMembers(discovered.controlPlane, discovered.observations);
+  const hosts = leftOut.map(([peerUrl = ""]) => hostOfUrl(peerUrl) ?? peerUrl);
+  return findSources(discovered).map((offer) => onlyIfGone(offer, hosts));
+}
+
+function findSources({ controlPlane, observations }: DiscoveredControlPlane): readonly RestoreOffer[] {
   if (controlPlane.etcd === undefined) return [];
   const views = observedViews(observations.map(viewOf));
   const [serving] = servingClusters(controlPlane.etcd, views);

@@ -14,6 +14,8 @@ import { type ResultPart, type RunResult, runResult } from "../../reports/run-re
 import { byDirectorOnly, unobservedNode } from "../../reports/text/machines";
 import { agentsLimit, exitCodes, sentence, skippedClauses } from "../../reports/text/verdict";
 
+export const etcdNotAssessedKind = "etcd-not-assessed";
+
 /** A BOSH deployment as its director reports it. */
 export interface DeploymentDiagnosis {
   readonly deployment: string;
@@ -61,6 +63,7 @@ export function doctorResult(
   const unobserved = [
     ...(seen?.unobserved === undefined ? [] : [seen.unobserved.what]),
     ...(findings.some(({ kind }) => kind === etcdHostsMissingKind) ? ["the external etcd"] : []),
+    ...(findings.some(({ kind }) => kind === etcdNotAssessedKind) ? ["the state of etcd"] : []),
     ...(denied.length === 0 ? [] : [`etcd on ${denied.join(", ")}`]),
   ];
   // If Quorate could not open a shell on a master, the master still counts as observed when its BOSH agent responded.

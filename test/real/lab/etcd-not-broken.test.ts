@@ -81,6 +81,35 @@ describe("etcd members that are slow, misconfigured or outvoted", function () {
     await writer.expectNoLoss(lab.etcdctl, lab.hosts);
   });
 
+  it("starts two stopped members that had crashed before", async () => {
+    const ids = await memberIds();
+    for (const stopped of [host(1), host(2)]) {
+      await restartQuickly(stopped, "RestartSec=3s");
+      for (const count of [1, 2, 3]) {
+        await stopped.run("systemctl kill -s KILL etcd");
+        await waitUntil("etcd has restarted", async () => (await restartsOn(stopped)) >= count);
+        await waitUntil("etcd is ready", () => stopped.run("systemctl is-active etcd"));
+      }
+    }
+    for (const stopped of [host(1), host(2)]) await stopped.run("systemctl stop etcd");
+    expectExit(await project.up(), 0);
+    expect(await memberIds()).to.deep.equal(ids);
+    await writer.expectNoLoss(lab.etcdctl, lab.hosts);
+  });
+
+  it("gives no all-clear for one node of three, and asks for the others before a restore", async () => {
+    const doctor = () => project.run("doctor", "--ssh-config", lab.sshConfig, "-n", `a=root@${host(0).name}`);
+    await host(2).run(wipe);
+    expect(expectExit(await doctor(), 5))
+      .to.contain(host(1).address)
+      .and.contain(host(2).address);
+    await host(1).run("systemctl stop etcd");
+    await host(0).run("systemctl stop etcd");
+    expect(expectExit(await doctor(), 2))
+      .to.contain("add their nodes with --node")
+      .and.contain("cannot be brought back");
+  });
+
   it("starts two members again that systemd gave up on, once their port is free, and advises no restore", async () => {
     const ids = await memberIds();
     for (const failing of [host(1), host(2)]) {

@@ -34,7 +34,10 @@ export function lostBlocker(planning: Planning): EtcdBlocker {
   const first =
     countMissingVoters(planning) === 0
       ? ""
-      : "if the undeclared voters still exist, start and declare them; otherwise ";
+      : inProject(
+          "if the undeclared voters still exist, start and declare them; otherwise ",
+          "if the other voters still exist, add their nodes with --node and run this command again; otherwise ",
+        );
   return advisedBlocker(
     "etcd-quorum-lost",
     survivorNode(planning),
