@@ -44,6 +44,8 @@ export async function runMocha(run: MochaRun): Promise<MochaEnd> {
     const own = { TMPDIR: join(folder, "t"), HOME: join(folder, "h"), QUORATE_TEST_EVENTS: join(folder, "events") };
     for (const one of [own.TMPDIR, own.HOME]) mkdirSync(one, { mode: 0o700 });
     const words = [
+      // Planning creates many short-lived objects. mocha passes this on to its workers.
+      ...(run.isBare ? [] : ["--max-semi-space-size=32"]),
       require.resolve("mocha/bin/mocha.js"),
       "--reporter",
       "./test/runner/reporter.ts",
