@@ -1,4 +1,4 @@
-// The recovery directories of earlier releases have no preflight. An unused one is drift, and a used one is never rewritten.
+// The recovery directories of earlier releases have known defects. An unused one is drift, and a used one is never rewritten.
 
 import * as fs from "node:fs";
 import { expect } from "chai";
@@ -10,7 +10,7 @@ import { copySite, releases, releasesWith, type Site } from "./site";
 
 const withPreflight = releasesWith("site/recovery/preflight.yml");
 
-for (const release of releases.filter((name) => !withPreflight.includes(name))) {
+for (const release of releases.slice(0, -1)) {
   describe(`the recovery directory of ${release}`, () => {
     let site: Site;
     let resource: ResourceType;
@@ -43,17 +43,19 @@ for (const release of releases.filter((name) => !withPreflight.includes(name))) 
       expect(resource.check(inputs)).to.deep.equal({ kind: "valid", inputs: { ...inputs, programFolder: "." } });
       expect(resource.diff(inputs, { ...inputs, programFolder: "." })).to.deep.equal([]);
       expect((await resource.read(inputs, context)).inputs.unproven).to.include.keys("prepare.yml");
-      expectWording(log);
+      if (withPreflight.includes(release)) expect(log).to.deep.equal([]);
+      else expectWording(log);
       const { outputs } = await resource.converge(inputs, context);
       expect(site.read("recovery/prepare.yml")).not.to.equal(playbook);
       expect((await resource.read(inputs, { ...context, recorded: outputs })).inputs).to.deep.equal(inputs);
     });
 
-    it("shows the safety defect in the difference", async () => {
-      const { inputs, context } = recorded();
-      const { unproven } = (await resource.read(inputs, context)).inputs;
-      expect(unproven).to.have.property("preflight.yml").that.includes("without checking the live hosts");
-    });
+    if (!withPreflight.includes(release))
+      it("shows the safety defect in the difference", async () => {
+        const { inputs, context } = recorded();
+        const { unproven } = (await resource.read(inputs, context)).inputs;
+        expect(unproven).to.have.property("preflight.yml").that.includes("without checking the live hosts");
+      });
 
     for (const marker of ["started", "preserved"])
       it(`is not overwritten if it contains ${marker}`, async () => {
@@ -78,8 +80,7 @@ for (const release of releases.filter((name) => !withPreflight.includes(name))) 
         JSON.parse(JSON.stringify({ ...values, ...paths }).replaceAll(site.directory, "/gone"));
       const read = await resource.read(elsewhere(inputs), { ...context, recorded: elsewhere(context.recorded) });
       expect([read.reasons, resource.diff(read.inputs, { ...inputs, ...paths })]).to.deep.equal([[], []]);
-      const { firstProgramFolder, ...outputs } = read.outputs;
-      expect([firstProgramFolder, outputs]).to.deep.equal(["/gone", { ...context.recorded, ...paths }]);
+      expect(read.outputs).to.deep.equal({ ...context.recorded, ...paths, firstProgramFolder: "/gone" });
     });
 
     it("is not reused for other broken hosts after it finished", async () => {

@@ -16,8 +16,9 @@ for (const release of releases) {
     let site: Site;
     before(() => {
       site = copySite(release);
-      // An unused recovery without a preflight is drift, because it is unsafe. test/compat/recovery-directory.test.ts covers that.
-      if (existsSync(site.path("recovery/preflight.yml"))) return;
+      // An unused recovery of an earlier release is drift, because its scripts have known defects.
+      // test/compat/recovery-directory.test.ts covers that.
+      if (release === releases.at(-1)) return;
       for (const marker of ["started", "finished"]) writeFileSync(site.path(`recovery/${marker}`), "");
     });
     after(() => site.remove());

@@ -15,7 +15,7 @@ case "$*" in "ps -a -o json") ;; *) exit 0 ;; esac
 written=$(stat -c %.Y ${manifest} | tr -d .)
 cat <<END
 {"containers": [{"id": "1", "state": "CONTAINER_RUNNING", "createdAt": "$written", "labels": {
-  "io.kubernetes.container.name": "kube-scheduler", "io.kubernetes.pod.name": "kube-scheduler-$(hostname | tr A-Z a-z)",
+  "io.kubernetes.container.name": "kube-vip", "io.kubernetes.pod.name": "kube-vip-$(hostname | tr A-Z a-z)",
   "io.kubernetes.pod.namespace": "kube-system", "io.kubernetes.pod.uid": "1"}}]}
 END`;
 
@@ -27,13 +27,13 @@ describe("quorate undo over a real sshd", function () {
 
   it("restores a manifest byte for byte, including comments, and refuses after a manual change", async () => {
     const { sshd, target, manifestDirectory } = operator;
-    const old = `# raised by kim, ticket 4711\n${renderManifest(pod("kube-scheduler", ["kube-scheduler", "--v=4"]))}`;
+    const old = `# raised by kim, ticket 4711\n${renderManifest(pod("kube-vip", ["kube-vip", "--v=4"]))}`;
     fs.mkdirSync(manifestDirectory, { recursive: true });
     fs.writeFileSync(target, old, { mode: 0o600 });
     sshd.shim("crictl", crictl(target));
     const manifests = path.join(project.folder, "stacks/site/manifests");
     fs.mkdirSync(manifests, { recursive: true });
-    fs.writeFileSync(path.join(manifests, "kube-scheduler.yaml"), stringify(pod("kube-scheduler")));
+    fs.writeFileSync(path.join(manifests, "kube-vip.yaml"), stringify(pod("kube-vip")));
     const access = { kind: "ssh", host: "127.0.0.1", port: sshd.port, configFile: sshd.configFile };
     const config = {
       "quorate:topology": "kubeadm",
@@ -46,7 +46,7 @@ describe("quorate undo over a real sshd", function () {
     fs.writeFileSync(path.join(project.folder, "stacks/Pulumi.site.yaml"), stringify({ config }));
     await project.succeed("stack", "init", "site");
     await project.succeed("up", "--stack", "site", "--yes", "--skip-preview");
-    expect(fs.readFileSync(target, "utf8")).to.equal(renderManifest(pod("kube-scheduler")));
+    expect(fs.readFileSync(target, "utf8")).to.equal(renderManifest(pod("kube-vip")));
     const listed = await project.succeed("history", "--stack", "site", "--json");
     const [{ id }] = JSON.parse(listed) as [{ readonly id: string }];
 

@@ -54,6 +54,9 @@ describe("--verbose over a real sshd", function () {
     const scheduler = (value: string) => stringify(pod("kube-scheduler", ["kube-scheduler", `--x=${value}`]));
     fs.mkdirSync(manifestDirectory, { recursive: true });
     fs.writeFileSync(target, scheduler(planted.live), { mode: 0o600 });
+    // A pod that has just started would settle between the two previews.
+    const anHourAgo = new Date(Date.now() - 3_600_000);
+    fs.utimesSync(target, anHourAgo, anHourAgo);
     sshd.shim("crictl", crictl(target));
     const manifests = path.join(project.folder, "stacks/site/manifests");
     fs.mkdirSync(manifests, { recursive: true });
@@ -75,7 +78,7 @@ describe("--verbose over a real sshd", function () {
     const verbose = await run("preview", "--json", "--verbose");
     expect(quiet.stderr).to.equal("");
     // Digests have a random key in each run.
-    const stable = (json: string) => json.replace(/"(seconds|duration|digest)": .*/g, "");
+    const stable = (json: string) => json.replace(/"(seconds|ageSeconds|duration|digest)": .*/g, "");
     expect(stable(verbose.stdout)).to.equal(stable(quiet.stdout));
     expect(JSON.parse(verbose.stdout).plan).not.to.be.empty;
     expect(verbose.stderr).to.match(
