@@ -36,7 +36,8 @@ export function groupUnderCauses(
   const isForked = symptoms.some(({ kind }) => kind === "etcd-forked");
   const isRejectedByFork = ({ code }: Finding): boolean => isForked && code === "etcd-member-removed";
   for (const symptom of symptoms) {
-    const isSameFile = ({ where, path }: Finding) => where === symptom.where && path === symptom.path;
+    const pair = [symptom.path, symptom.path?.replace(/\.crt$/, ".key")];
+    const isSameFile = ({ where, path }: Finding) => where === symptom.where && pair.includes(path);
     if (symptom.kind === "certificate" && ordered.some(isSameFile)) continue;
     const [nearest] = sorted
       .filter(({ finding }) => finding.where === symptom.where)

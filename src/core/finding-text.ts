@@ -23,7 +23,7 @@ export interface TextParts {
   readonly details: readonly Detail[];
 }
 
-const labels: Readonly<Record<Detail["role"], string>> = { evidence: "", effects: "causes", next: "next" };
+const labels: Readonly<Record<Detail["role"], string>> = { evidence: "", effects: "impact", next: "next" };
 
 type FindingText = Pick<StoredFinding, "kind" | "where" | "cause" | "code" | "evidence" | "explains" | "nextStep">;
 

@@ -175,8 +175,9 @@ export const etcdReasons = {
   "etcd-disk-full": {
     meaning: "There is not enough disk space for the member, or for a new copy of its database.",
     cause: "Logs, old snapshots or archives fill the disk.",
-    act: "Free up space outside the data directory. Then run `quorate preview` again.",
-    avoid: "Do not delete anything in the data directory. The files in `member/wal` are etcd's data, not log files.",
+    act: "Free up space on that disk, or enlarge it. Then run `quorate preview` again.",
+    avoid:
+      "Do not delete anything in etcd's `member` directory. The files in `member/wal` are etcd's data, not log files.",
   },
   "etcd-no-snapshot": {
     meaning: "No healthy voter can store a snapshot. Destructive steps do not run without a snapshot.",

@@ -11,6 +11,7 @@ import { type Finding, fault } from "../../src/core/finding";
 import { findPendingChecks } from "../../src/nodes/api/pending";
 import type { ObservedNode } from "../../src/nodes/observation";
 import { container, controlPlane, nowSeconds, observed, pod, seen } from "../builders";
+import { voterEtcd } from "../etcd/plan/builders";
 import { api } from "../nodes/api-builders";
 import { expectWording } from "../wording";
 import {
@@ -26,6 +27,7 @@ import {
   withDiagnostics,
 } from "./builders";
 import { TestCa } from "./certificates";
+import { cluster, elections, members } from "./etcd-cases";
 
 const declared = controlPlane(["cp-0"], []);
 const diagnose = (node: ObservedNode, history?: object) =>
@@ -274,5 +276,20 @@ describe("a kubelet that is not executable", () => {
       find({ change: down("kubelet"), clues: { units: [{ ...unit, programMode }] } })[0].nextStep;
     expect(adviceWith("644")).to.contain("`chmod 755 /usr/bin/kubelet`").and.not.contain("reinstall");
     expect(adviceWith("755")).not.to.contain("chmod");
+  });
+});
+
+describe("a process that was killed", () => {
+  it("has no routine log line as its evidence", () => {
+    const line = "I0103 02:41:07.000000 1 leaderelection.go:271] successfully acquired lease";
+    const [{ evidence }] = find({ containers: [exitedContainer("kube-scheduler", line, { exitCode: 137 })] });
+    expect(evidence).to.contain("has exited").and.not.contain("lease");
+  });
+
+  it("explains etcd's elections better than the network does", () => {
+    const service = { ...voterEtcd(cluster, "cp-1").service, state: "stopped", hasProcess: false };
+    const evidence = members({ metrics: { events: elections(5, 20, 40, 60, 90) } }, { etcd: { service } });
+    const found = find({ ...evidence, containers: [exitedContainer("kube-scheduler", "leaderelection lost")] });
+    expect(found.map(({ kind }) => kind)).to.deep.equal(["pod-not-running"]);
   });
 });

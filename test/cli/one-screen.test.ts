@@ -33,7 +33,10 @@ describe("the diagnosis of one cause", function () {
     site = createSimulatedControlPlane("prod");
     const file = path.join(site.project.folder, "stacks/Pulumi.prod.yaml");
     const { config } = parse(fs.readFileSync(file, "utf8"));
-    fs.writeFileSync(file, stringify({ config: { ...config, "quorate:etcd": etcdDeclaration().etcd } }));
+    fs.writeFileSync(
+      file,
+      stringify({ config: { ...config, "quorate:etcd": etcdDeclaration().etcd, "quorate:certificates": {} } }),
+    );
     await site.project.initStack("prod");
     await site.project.succeed("up", "--yes", "--skip-preview");
     healthy = fs.readFileSync(site.world);
@@ -48,6 +51,11 @@ describe("the diagnosis of one cause", function () {
     ["a wiped member", each(["cp-1"], { kind: "etcd-data-lost", state: "empty" }), "up"],
     ["a damaged member", ofMember("etcd-data-damaged", "cp-1"), "up"],
     ["two damaged members", ofMember("etcd-data-damaged", "cp-1", "cp-2"), "down"],
+    [
+      "expired certificates after a reboot",
+      ["certificates-expired", "power-lost", "power-back"].flatMap((kind) => each(all, { kind })),
+      "down",
+    ],
     ["two machines without power", each(["cp-1", "cp-2"], { kind: "power-lost" }), "unknown"],
     ["no machine with power", each(all, { kind: "power-lost" }), "unknown"],
   ];
@@ -77,6 +85,14 @@ describe("the diagnosis of one cause", function () {
     const { findings, service } = JSON.parse((await site.project.run("preview", "--json")).output);
     expect(JSON.stringify(findings)).to.contain(symptom);
     expect(service.health).to.equal("down");
+  });
+
+  it("gives the report's first step once, with its command as code and its settings as a block", async () => {
+    await site.inject(...ofMember("etcd-data-damaged", "cp-1", "cp-2"));
+    await site.project.run("doctor", "--report", "report.html");
+    const page = fs.readFileSync(path.join(site.project.folder, "report.html"), "utf8");
+    expect(page.match(/<code>quorate restore --survivor cp-0<\/code>/g)).to.have.length(1);
+    expect(page).to.match(/<pre [^>]*><code>[^<]*restore:\n +name: /);
   });
 
   it("prints the status once if `up` changes nothing", async () => {

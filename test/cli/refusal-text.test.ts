@@ -60,7 +60,7 @@ for (const [name, faults] of Object.entries(outages))
         expect(output.split("under quorate:etcd")[0]).to.contain("`quorate restore");
         if (command !== "doctor") expect(output).to.not.contain("`quorate preview`");
         // A list of effects names each node with the same words.
-        for (const line of output.split("\n").filter((own) => !own.includes("causes: ")))
+        for (const line of output.split("\n").filter((own) => !own.includes("impact: ")))
           expect(line).to.not.match(/(.{40,}).*\1/);
         if (faults === outages["two members are damaged"]) expectWording(output);
       });

@@ -1,5 +1,6 @@
 // Detects an etcd cluster that keeps electing new leaders, although no member restarts and no link or disk is known to be at fault.
 
+import { valueIn } from "../../nodes/observation";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { etcdDiskSlow } from "./disk-slow";
@@ -20,6 +21,8 @@ export const etcdLeaderUnstable: Cause = {
   },
   find: (node, peers) => {
     const nodes = [node, ...peers];
+    // A member that is down has no uptime, and its exits may have caused the elections.
+    if (nodes.some(({ seen }) => valueIn(seen.etcd)?.service.hasProcess === false)) return [];
     const uptimeSeconds = Math.min(...nodes.flatMap(({ clues }) => clues.metrics?.uptimeSeconds ?? []));
     const elections = eventsOf(node, "election").filter(({ ageSeconds }) => ageSeconds < uptimeSeconds);
     const [newest] = elections;

@@ -20,7 +20,7 @@ export const diskFull: Cause = {
     cause:
       "Logs, images, old snapshots or a growing database filled the disk. Many small files can also use up the inodes.",
     act: "Find what uses the space with `du -xh / | sort -h | tail`. Remove old images with `crictl rmi --prune`, and old logs with `journalctl --vacuum-size=200M`.",
-    avoid: "Do not delete anything in etcd's data directory, and do not delete your only snapshot.",
+    avoid: "Do not delete etcd's `member` directory, a `.wal` file or your only snapshot.",
   },
   find: ({ clues }) => {
     const { places = [], largestFiles = [] } = clues.room ?? {};
@@ -45,7 +45,7 @@ export const diskFull: Cause = {
         about: "host",
         cause: `the file system at ${disk.mount} is full${lacksSpace(disk) ? "" : ": no inodes left"}`,
         evidence: `${free} free; ${contents}`,
-        nextStep: `${searchAdvice(disk)}; delete what you do not need, but nothing in etcd's data directory`,
+        nextStep: `${searchAdvice(disk)}; enlarge the disk, or delete what you do not need, but no file of etcd`,
       };
     });
   },

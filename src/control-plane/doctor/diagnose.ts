@@ -131,7 +131,9 @@ export function causesOutsidePlan(
 ): readonly Finding[] {
   if (!observations.some(({ node }) => observedNode(observations, node)?.clues !== undefined)) return [];
   const counts = (symptom: Finding): boolean => !isRewritten(symptom, plan) && !isInconclusiveCode(symptom.code);
-  return diagnoseNodes(controlPlane, observations, { counts })
+  // The plan has judged the cluster's identity by the state. The declared one is outdated after a restore.
+  const etcd = controlPlane.etcd && { ...controlPlane.etcd, identity: undefined };
+  return diagnoseNodes({ ...controlPlane, etcd }, observations, { counts })
     .findings.filter(({ kind, code, severity }) => code !== undefined && severity === "fault" && kind !== newCaKind)
     .filter((cause) => !plan.drifts.some((drift) => isReplacement(drift) && followsFromReplacedCa(cause, drift.node)))
     .filter((cause) => {

@@ -1,9 +1,11 @@
 // Decides whether a cause needs the operator: `up` may repair it, or it may have been fixed since it was logged.
 
 import { causes } from "../../causes";
+import { rotatedCertificate } from "../../causes/kubelet/credentials-missing";
 import { nodeFacts } from "../../causes/node-facts";
 import { advice, commandFor } from "../../core/advice";
 import type { Finding } from "../../core/finding";
+import { changeReasons } from "../../nodes/change-reasons";
 import { componentOfService } from "../../nodes/declaration";
 import { isManifestDrift } from "../../nodes/drift";
 import { type FileDrift, isFileDrift } from "../../nodes/files/drift";
@@ -52,6 +54,7 @@ export function isRepaired(cause: Finding, { drifts, steps }: Plan, node: Observ
   const endsOldPod = (step: Step) => step.kind === "restartPod" && isAboutPod(step, where, cause.about ?? "");
   if (code === "port-taken" && steps.some(endsOldPod)) return true;
   if (code === "etcd-data-damaged" && replacesMember(steps, where)) return true;
+  if (code === "kubelet-credentials-missing" && steps.some((step) => renewsKubelet(step, where))) return true;
   // A drift alone is no repair: its steps may be held back.
   if (steps.length > 0 && own.some(({ kind }) => kind === driftsOfCauses[code])) return true;
   const changed = steps.flatMap((step) => (step.node === where ? changedPaths(step) : []));
@@ -64,6 +67,11 @@ function replacesMember(steps: readonly Step[], node: string): boolean {
   return (
     added >= 0 && steps.some((step, index) => index > added && step.kind === "etcdStartMember" && step.node === node)
   );
+}
+
+function renewsKubelet(step: Step, node: string): boolean {
+  if (step.kind !== "renewCertificates" || step.node !== node) return false;
+  return step.certificates.some(({ path }) => path === rotatedCertificate);
 }
 
 function replacesKey(step: Step, { where, path }: Finding): boolean {
@@ -83,7 +91,7 @@ function archivesCause(step: Step, cause: Finding, node: ObservedNode): boolean 
   return path === step.fileName || countWith(all.filter(({ fileName }) => fileName !== step.fileName)) < countWith(all);
 }
 
-/** Replaces the manual advice for each fault that the plan repairs, on the nodes where it refuses nothing. */
+/** Replaces the manual advice for each fault that the plan repairs, on the nodes where it refuses no repair. */
 export function withRepairAdvice(
   findings: readonly Finding[],
   plan: Plan,
@@ -95,7 +103,9 @@ export function withRepairAdvice(
     const plans = (matches: (step: Step) => boolean) =>
       plan.steps.some((step) => step.node === where && !isWait(step) && matches(step));
     // A stopped runtime hides its containers, which does not keep `up` from starting it.
-    const isRefused = plan.blockers.some((blocker) => blocker.where === where && blocker.section !== "containers");
+    const refusals = plan.blockers.filter((blocker) => blocker.where === where && blocker.section !== "containers");
+    // A held change does not hold the repairs.
+    const isRefused = refusals.some(({ reason }) => !Object.hasOwn(changeReasons, reason));
     if (kind === "etcd-certificate-expired") return !isRefused && plans((step) => step.kind === "renewCertificates");
     if (severity !== "fault" || node === undefined || !plans(() => true) || isRefused) return false;
     const starts = (component = "") =>
@@ -104,9 +114,9 @@ export function withRepairAdvice(
     if (kind === "pod-outdated") return starts("kubelet");
     if (kind === "mount-stale") return plans((step) => step.kind === "restartPod" && step.pod === about);
     if (kind === "endpoint-unreachable" && loadBalancerUnits.some(starts)) return true;
-    const hasNewManifest = plan.drifts.some(
-      (drift) => isManifestDrift(drift) && drift.node === where && drift.pod === about,
-    );
+    const hasNewManifest =
+      plan.drifts.some((drift) => isManifestDrift(drift) && drift.node === where && drift.pod === about) &&
+      (refusals.length === 0 || plans((step) => step.kind === "writeManifest" && isAboutPod(step, where, about ?? "")));
     return isRepaired(finding, plan, node) || (hasNewManifest && causeOf(finding)?.isOutsideFiles !== true);
   };
   return findings.map((finding) => (isEndedByUp(finding) ? { ...finding, nextStep: runUp, nextActions: [] } : finding));

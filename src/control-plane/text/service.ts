@@ -42,8 +42,8 @@ export function serviceOf(
       ? { health: "down", summary: `${outage}: etcd has no quorum.` }
       : { health: "unknown", summary: "The cluster may not serve: the reachable nodes have no etcd quorum." };
   if (!isProven && isDown(apiServer)) return { health: "down", summary: `${outage}: no API server works.` };
-  if (servers.length === 0) return undefined;
-  if (!isProven && running === 0)
+  if (servers.length === 0 && (clusterState === undefined || clusterState.kind === "healthy")) return undefined;
+  if (!isProven && servers.length > 0 && running === 0)
     return { health: "unknown", summary: "The cluster may not serve: no API server was seen to work." };
   if (!isProven && etcd !== undefined && quorum === undefined)
     return { health: "unknown", summary: "The cluster may not serve: etcd was not seen to have a quorum." };
@@ -58,6 +58,7 @@ export function serviceOf(
   if (limits.length > 0)
     return { health: "partial", summary: `The cluster does not fully serve: ${limits.join("; ")}.` };
   if (isProven) return { health: "up", summary: "The cluster serves API requests." };
+  if (servers.length === 0) return { health: "up", summary: "etcd has a quorum; these nodes have no API server." };
   const count = `${running} of ${countText(servers.length, "API server")} running`;
   return { health: "unknown", summary: `The cluster appears to serve (${count}), but no request has confirmed it.` };
 }

@@ -2,7 +2,7 @@
 // Space is checked before a snapshot is saved on a healthy member's node. It is also checked before a member is removed, because its
 // replacement will download the entire database.
 
-import { advice, quorate } from "../../core/advice";
+import { type Advice, advice, quorate } from "../../core/advice";
 import type { NextAction } from "../../core/next-action";
 import type { AssessedMember } from "../assessment";
 import { diskSpaceForDatabase, formatMegabytes } from "../database-size";
@@ -27,8 +27,13 @@ export function diskFullBlocker(planning: Planning, member: AssessedMember): Etc
     "etcd-disk-full",
     member.node,
     `cannot start a member on ${member.node}: the disk for ${full.path} is full (${full.freeBytes} bytes free)`,
-    advice`free up space on ${member.node} outside ${full.path ?? "the data directory"} (start with logs, old snapshots and archives), then run ${quorate("preview")}`,
+    makeSpace(member.node, "logs, old snapshots and archives"),
   );
+}
+
+/** etcd's directory may be the whole disk, so space elsewhere on the node need not help. */
+function makeSpace(node: string, expendable: string): Advice {
+  return advice`free up space on that disk of ${node} (start with ${expendable}; keep etcd's own files) or enlarge it, then run ${quorate("preview")}`;
 }
 
 /** Returns a blocker if the member's replacement would not have enough disk space for the database. */
@@ -52,7 +57,7 @@ export function databaseSpaceBlocker(planning: Planning, node: string, databaseB
     "etcd-disk-full",
     node,
     `not enough disk space on ${node} for a new copy of the database: ${formatMegabytes(neededBytes)} needed in ${dataDirectory}, ${formatMegabytes(freeBytes)} free`,
-    advice`free up space on ${node} outside ${dataDirectory} (start with unneeded archives in ${archiveDirectory}), then run ${quorate("preview")}`,
+    makeSpace(node, `unneeded archives in ${archiveDirectory}`),
   );
 }
 
@@ -65,7 +70,7 @@ function walSpaceBlocker(planning: Planning, node: string): EtcdBlocker | undefi
     "etcd-disk-full",
     node,
     `not enough disk space on ${node} for a new write-ahead log: ${formatMegabytes(neededBytes)} needed in ${disk.path}, ${formatMegabytes(disk.freeBytes)} free`,
-    advice`free up space on that disk outside ${disk.path} (start with unneeded archives in ${disk.path}-archive), then run ${quorate("preview")}`,
+    makeSpace(node, `unneeded archives in ${disk.path}-archive`),
   );
 }
 

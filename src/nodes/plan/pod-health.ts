@@ -2,6 +2,7 @@
 // measured on the operator's machine, so a crash of that machine does not change the result.
 
 import { isJsonObject, type JsonObject, valueAt } from "../../core/json";
+import { isRoutineLine } from "../../core/last-error";
 import { hasExited, isUnchecked, outdatedBecause, type SeenContainer } from "../container-diff";
 import {
   type ContainerObservation,
@@ -11,6 +12,7 @@ import {
   type ObservedNode,
 } from "../observation";
 import { containersIn, podName } from "../pod";
+import { wasStopped } from "../previous-crash";
 import { isKubeletLooping, kubeletOf } from "./crash-loop";
 import { isOldPodKept } from "./kept-pod";
 
@@ -252,7 +254,8 @@ export function isFromOlderManifest(
 
 function describeState(container: ContainerObservation): string {
   const reason = container.reason === undefined ? "" : ` (${container.reason})`;
-  const message = container.message === undefined ? "" : `: ${container.message.trim()}`;
+  const line = container.message?.trim();
+  const message = line === undefined || (wasStopped(container) && isRoutineLine(line)) ? "" : `: ${line}`;
   const state = container.state === "exited" ? "has exited" : `is ${container.state}`;
   return `container ${container.name} ${state}${reason}${message}`;
 }

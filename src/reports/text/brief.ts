@@ -10,6 +10,7 @@ type Blocker = RunResult["blockers"][number];
 
 /** Notes that can wait until the outage is over. A note of any other kind is always shown. */
 const housekeepingKinds: readonly string[] = [
+  "backup-missing",
   "boot-not-checked",
   "etcd-events-unmanaged",
   "file-label-undeclared",
@@ -19,6 +20,7 @@ const housekeepingKinds: readonly string[] = [
   "kubeconfig-outdated",
   "manifest-undeclared",
   "node-cordoned",
+  "recovery-obstacle",
   "rule-broken",
   "rule-notice",
 ];
@@ -26,7 +28,7 @@ const housekeepingKinds: readonly string[] = [
 /** Faults that follow from others. A later group follows from an earlier one. */
 const symptomKinds: readonly (readonly string[])[] = [
   ["etcd-member"],
-  ["pod-not-running", "pod-failing", "pod-back-off", "pod-unprobed", "node-unregistered"],
+  ["pod-not-running", "pod-outdated", "pod-failing", "pod-back-off", "pod-unprobed", "node-unregistered"],
 ];
 
 /** More items of one kind than this are folded into the first. */

@@ -1,10 +1,11 @@
 // Builds the report of a `doctor` run.
 
 import { adviceText } from "../../core/advice";
+import type { StoredFinding } from "../../core/finding";
 import { findingParts, findingSentence } from "../../core/finding-text";
 import type { Report } from "../report";
 import type { RunResult } from "../run-result";
-import { actionOf, actionOfParts, notesOf } from "./html/parts";
+import { actionOf, actionOfParts, instructionOf, notesOf } from "./html/parts";
 
 export function reportOfDoctor({
   about,
@@ -19,6 +20,9 @@ export function reportOfDoctor({
 }: RunResult): Report {
   const faults = findings.filter(({ severity }) => severity === "fault");
   const notes = findings.filter(({ severity }) => severity === "note");
+  const first = next && adviceText(next.nextStep);
+  const withoutFirstStep = ({ nextStep, ...rest }: StoredFinding): StoredFinding =>
+    nextStep === undefined || adviceText(nextStep) === first ? rest : { ...rest, nextStep };
   return {
     origin: "doctor",
     title: about,
@@ -29,8 +33,8 @@ export function reportOfDoctor({
     startsAt: undefined,
     seconds,
     actions: [
-      ...(next === undefined ? [] : [actionOf({ title: "Do this first", what: adviceText(next.nextStep) })]),
-      ...faults.map(findingParts).map(actionOfParts),
+      ...(first === undefined ? [] : [actionOf({ title: "Do this first", ...instructionOf(first) })]),
+      ...faults.map(withoutFirstStep).map(findingParts).map(actionOfParts),
     ],
     figures: [],
     tallies: [],

@@ -13,6 +13,8 @@ export interface Screen {
   readonly hasColour?: boolean;
   /** True to shorten an outage to one screen. Default: everything is shown. */
   readonly isBrief?: boolean;
+  /** In a shortened outage, more nodes or findings of one kind than this are folded. */
+  readonly alikeMax?: number;
 }
 
 export type Colour = Parameters<typeof styleText>[0];

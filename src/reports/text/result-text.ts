@@ -31,7 +31,7 @@ interface AnswerOptions {
 /** Fewer hidden lines are not worth a line of their own. */
 const hiddenLinesMin = 3;
 
-/** A small terminal, less the heading. An outage that does not fit gets no blank lines. */
+/** A small terminal, less the heading. An outage that does not fit gets no blank lines, and then one finding of each kind. */
 const [screenWidth, screenHeight] = [120, 22];
 
 /** A longer plan is folded. */
@@ -44,20 +44,23 @@ export function renderAnswer(
   { body = result, addition = [], hasNextStep = true }: AnswerOptions = {},
 ): readonly string[] {
   const next = hasNextStep ? result.next : undefined;
-  const linesOn = (view: Screen) => renderResultBody(body, { ...view, next });
-  const lines = linesOn(screen);
-  const hidden = screen.isBrief === true ? linesOn({ ...screen, isBrief: false }).length - lines.length : 0;
-  const answer = [
-    ...lines,
-    ...addition,
-    ...(hidden < hiddenLinesMin ? [] : wrapped("", `(--details shows ${hidden} more lines)`, screen, "dim")),
-    ...renderVerdict(result, screen),
-    ...(next === undefined ? [] : renderNextStep(next, result, screen)),
-  ];
-  const height = answer.flatMap((line) => wrappedLines(line, screen.width ?? screenWidth, 6)).length;
-  return screen.isBrief === true && isOutage(body) && height > screenHeight
-    ? answer.filter((line) => line !== "")
-    : answer;
+  const answerOn = (view: View): readonly string[] => {
+    const lines = renderResultBody(body, view);
+    const hidden = view.isBrief ? renderResultBody(body, { ...view, isBrief: false }).length - lines.length : 0;
+    return [
+      ...lines,
+      ...addition,
+      ...(hidden < hiddenLinesMin ? [] : wrapped("", `(--details shows ${hidden} more lines)`, screen, "dim")),
+      ...renderVerdict(result, screen),
+      ...(next === undefined ? [] : renderNextStep(next, result, screen)),
+    ];
+  };
+  const fits = (lines: readonly string[]): boolean =>
+    lines.flatMap((line) => wrappedLines(line, screen.width ?? screenWidth, 6)).length <= screenHeight;
+  const answer = answerOn({ ...screen, next });
+  if (screen.isBrief !== true || !isOutage(body) || fits(answer)) return answer;
+  const dense = answer.filter(Boolean);
+  return fits(dense) ? dense : answerOn({ ...screen, next, alikeMax: 1 }).filter(Boolean);
 }
 
 /** Renders everything above the verdict. */
@@ -160,7 +163,7 @@ export function renderFindings(
     isBrief && difference === undefined ? code : undefined;
   const group = (title: string, some: typeof all) => {
     const hasSides = some.some(({ difference, cause }) => difference !== undefined && cause.includes(" => "));
-    const lines = foldAlike(some, keyOf).flatMap(({ first, others }) => [
+    const lines = foldAlike(some, keyOf, screen.alikeMax).flatMap(({ first, others }) => [
       ...layOutItem(partsOf(first), showsAdvice(first, screen), screen),
       ...renderOthers(
         others.length,
@@ -214,7 +217,10 @@ export function renderPlanned(plan: readonly PlannedStep[], screen: Screen = {})
       ? []
       : wrapped(" ".repeat(width + 6), first.command, { ...screen, width: undefined }, "dim")),
   ]);
-  return titled(`Plan, ${countText(plan.length, "step")}`, lines);
+  const [heading, ...rest] = titled(`Plan, ${countText(plan.length, "step")}`, lines);
+  return heading === undefined
+    ? []
+    : [shown.length < plan.length ? `${heading} (waits are not shown)` : heading, ...rest];
 }
 
 /** The title of a BOSH step ends with its reason. */

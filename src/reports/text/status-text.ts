@@ -31,7 +31,11 @@ export function renderStatus(result: RunResult, screen: Screen): readonly string
   const isBrief = screen.isBrief === true;
   return [
     ...(service === undefined ? [] : wrapped("", service.summary, screen, colours[service.health])),
-    ...(isBrief && nodes.length > briefRowsMax ? renderCounts : renderParts)(nodes, hasFailed, screen),
+    ...(isBrief && nodes.length > (screen.alikeMax ?? briefRowsMax) ? renderCounts : renderParts)(
+      nodes,
+      hasFailed,
+      screen,
+    ),
     ...renderSkipped(result, screen),
     ...renderParts(states, hasFailed, screen),
     ...(isBrief ? [] : renderCertificates(nodes, screen)),

@@ -136,7 +136,7 @@ describe("overlapping faults", function () {
     const lines = groupUnderReplacedCas([rejected("cp-1"), rejected(node), replaced]).map((one) =>
       findingLines(one).join(),
     );
-    expect(lines).to.deep.equal(["cp-0: replaced,  causes: down", "cp-1: rejected (authority-other),  causes: down"]);
+    expect(lines).to.deep.equal(["cp-0: replaced,  impact: down", "cp-1: rejected (authority-other),  impact: down"]);
     const drifts = ["/a", "/b"].map((path) => ({ kind: "certificate", node, path, fault: "was replaced" }));
     expect(findingsOf({ drifts, problems: [], notes: [] })).to.have.length(1);
   });

@@ -217,6 +217,11 @@ describe("the advice for a cause", () => {
       expect(advice("kubelet-configuration-broken", more)).to.equal("by hand");
   });
 
+  it("is `quorate up` beside a held revert", () => {
+    const blockers = [{ where: "cp-0", reason: "revert-needs-consent" }];
+    expect(advice("kubelet-configuration-broken", { blockers })).to.equal("run `quorate up`");
+  });
+
   it("ends the output of a failed `up`", () => {
     const messages = [{ severity: "error", resource: "", text: "timed out" }];
     const next = { code: "swap-on", where: "cp-0", nextStep: "by hand" };

@@ -17,6 +17,7 @@ export function renderReport(reports: readonly Report[], author?: ReportAuthor):
   const charts = require("./report-charts") as typeof import("./report-charts");
   // Use a separate Handlebars instance, because this template must escape HTML and the templates for shell commands must not.
   const engine = Handlebars.create();
+  engine.registerHelper("prose", withCodeSpans);
   const template = engine.compile(fs.readFileSync(path.join(directory, "report.html.hbs"), "utf8"), {
     strict: true,
     preventIndent: true,
@@ -35,6 +36,12 @@ export function renderReport(reports: readonly Report[], author?: ReportAuthor):
       return { ...view, id, charts: charts.drawTimeline(report, log, id) };
     }),
   });
+}
+
+/** Escapes a message, and shows the commands in its backticks as code. */
+function withCodeSpans(text: string): Handlebars.SafeString {
+  const parts = text.split(/`([^`]+)`/).map((part) => Handlebars.escapeExpression(part));
+  return new Handlebars.SafeString(parts.map((part, index) => (index % 2 ? `<code>${part}</code>` : part)).join(""));
 }
 
 /** Removes content that an earlier report on the page already shows, such as advice that applies to both runs of a drill. */

@@ -8,6 +8,12 @@ export function actionOf(action: Partial<ReportAction>): ReportAction {
   return { title: "", what: "", why: "", command: undefined, reason: "", story: [], ...action };
 }
 
+/** Splits a next step into its instruction and the lines to paste, whose indentation matters. */
+export function instructionOf(nextStep: string): Pick<ReportAction, "what" | "command"> {
+  const [what = "", ...snippet] = nextStep.split("\n");
+  return { what, command: snippet.length === 0 ? undefined : snippet.join("\n") };
+}
+
 /** Converts the text of a problem or a refusal to a `ReportAction`, the type of every list entry in a report. */
 export function actionOfParts({ summary, code = "", details }: TextParts): ReportAction {
   const withRole = (role: Detail["role"]) => details.filter((detail) => detail.role === role);
@@ -15,8 +21,8 @@ export function actionOfParts({ summary, code = "", details }: TextParts): Repor
     withRole(role)
       .flatMap(({ items }) => items)
       .join("; ");
-  const story = withRole("effects").flatMap(({ label, items }) => items.map((item) => `${label} ${item}`));
-  return actionOf({ title: summary, what: textOf("next"), why: textOf("evidence"), reason: code, story });
+  const story = withRole("effects").flatMap(({ label, items }) => items.map((item) => `${label}: ${item}`));
+  return actionOf({ title: summary, ...instructionOf(textOf("next")), why: textOf("evidence"), reason: code, story });
 }
 
 /** Returns a section of notes, or no section if there are no lines. */
