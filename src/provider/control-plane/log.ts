@@ -2,12 +2,12 @@
 
 import type { ConvergeEvent } from "../../control-plane/converge/round";
 import { renderStepLine, renderWaitLine } from "../../control-plane/text/plan-text";
-import type { Finding } from "../../core/finding";
+import type { StoredFinding } from "../../core/finding";
 import { renderFindings } from "../../reports/text/result-text";
 import type { ResourceContext } from "../resource";
 
 /** Logs the notes as one message. A note that applies to several nodes is listed once. */
-export async function logNotes(notes: readonly Finding[], context: ResourceContext): Promise<void> {
+export async function logNotes(notes: readonly StoredFinding[], context: ResourceContext): Promise<void> {
   if (notes.length > 0) await context.log("info", renderFindings(notes).join("\n"));
 }
 

@@ -10,10 +10,11 @@ import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
 import { withSetAsideNodes } from "../../control-plane/plan/scope/set-aside";
 import { isWait } from "../../control-plane/step";
 import { findingsOf } from "../../control-plane/text/findings";
+import { serviceOf } from "../../control-plane/text/service";
 import { findingParts, renderBlocker } from "../../core/finding-text";
 import { isJsonObject, type JsonObject } from "../../core/json";
 import { manifestFileName } from "../../nodes/declaration";
-import { briefFindings } from "../../reports/text/brief";
+import { briefFindings, isOutage } from "../../reports/text/brief";
 import { renderFindings, renderPlanned } from "../../reports/text/result-text";
 import type { OpenNodes } from "../../runs/open/nodes";
 import { planEntry, runbookEntry } from "../../runs/record/control-plane";
@@ -79,7 +80,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     driftedParts: ({ plan }, { isSecret }) =>
       isWhole ? driftedParts(planSecrets(part.podPath, isSecret).mask(plan)) : [],
 
-    async logPlan({ controlPlane, input, plan: unguarded, causes, record }, context) {
+    async logPlan({ controlPlane, observations, input, plan: unguarded, causes, record }, context) {
       const rehearsal = new Rehearsal(record?.order.rehearse);
       const { plan, summary, words } = await rehearsal.guard(input, unguarded);
       if (summary !== undefined) record?.add({ kind: "rehearsal", summary });
@@ -92,13 +93,21 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         return;
       }
       const findings = findingsOf(secrets.mask({ ...plan, notes: loggedNotes.missingFromLog(plan.notes) }), causes);
-      const faults = findings.filter(({ severity }) => severity === "fault");
-      const lines = [...renderFindings(briefFindings(faults)), ...renderPlanned(plannedSteps(plan))];
+      const isBrief = isOutage({ findings, blockers: [] });
+      const listed = isBrief ? briefFindings(findings) : findings;
+      const faults = listed.filter(({ severity }) => severity === "fault");
+      const isAsked = isWhole && (isBrief || plan.blockers.length > 0);
+      const service = isAsked ? serviceOf(controlPlane, observations, plan) : undefined;
+      const lines = [
+        ...(service === undefined ? [] : [service.summary]),
+        ...renderFindings(faults),
+        ...renderPlanned(plannedSteps(plan)),
+      ];
       if (lines.length > 0) await context.log("info", lines.join("\n"));
       await new ConsentLog(context, record).logLastPlan(controlPlane.accept, plan);
       if (context.awaitsMachines === true) return;
       await logNotes(
-        findings.filter((finding) => !faults.includes(finding)),
+        listed.filter((finding) => !faults.includes(finding)),
         context,
       );
       for (const blocker of plan.blockers) {

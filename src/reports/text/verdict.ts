@@ -191,7 +191,7 @@ function hasOnlyHeldReverts({ blockers, findings, plan, steps, nodes, isPreview 
 function failureClauses(outcome: RunOutcome, exitCode: number): readonly string[] {
   if (errorClauses(outcome).length > 0 || outcome.isCancelled || outcome.isCutOff) return [];
   if (exitCode === exitCodes.error) return ["the run failed"];
-  if (exitCode !== exitCodes.findings) return [outcome.isPreview ? "`up` would not finish" : "the run did not finish"];
+  if (exitCode !== exitCodes.findings) return [`the run ${outcome.isPreview ? "would" : "did"} not finish`];
   const faults = outcome.findings.filter(({ severity }) => severity === "fault");
   return [`${countText(faults.length, "problem")} found`];
 }

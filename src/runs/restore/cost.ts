@@ -150,7 +150,8 @@ export async function costOfSurvivor(session: ObservedSession, node: string): Pr
   const etcd = observedViews(session.views).find((view) => view.node === node)?.etcd;
   const revision = etcd && revisionHeldBy(etcd);
   if (etcd === undefined || revision === undefined || !hasStore(session)) return { notes };
-  const diff = await orNote(notes, "Could not compare it with the newest backup", async () => {
+  const problem = "Could not compare it with the newest backup (an encrypted one needs --identity)";
+  const diff = await orNote(notes, problem, async () => {
     const point = await openLatest(session);
     const clusterId = point.origin.kind === "backup" ? point.origin.backup.record.clusterId : undefined;
     try {

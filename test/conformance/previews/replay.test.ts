@@ -79,7 +79,9 @@ describe("the plugin, called as in a recorded `pulumi preview`", () => {
         return { op: "UPDATE", type, name, new: { type, name, inputs: objectOf(step.getNew().getInputs()) } };
       });
       expect(published).to.deep.equal(recorded);
-      expect(log().split("manifest etcd.yaml is not declared")).to.have.length(2);
+      // A housekeeping note appears once, and not during an outage.
+      const notes = log().split("manifest etcd.yaml is not declared").length - 1;
+      expect(notes).to.equal(["drift", "ignored"].includes(name) ? 0 : 1);
       expectWording(log());
     });
   }
