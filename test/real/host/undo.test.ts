@@ -26,7 +26,9 @@ describe("quorate undo over a real sshd", function () {
   after(() => project.remove());
 
   it("restores a manifest byte for byte, including comments, and refuses after a manual change", async () => {
-    const { sshd, target, manifestDirectory } = operator;
+    const { sshd, manifestDirectory } = operator;
+    // With a lone scheduler, `up` would report the missing rest of the control plane.
+    const target = path.join(manifestDirectory, "kube-vip.yaml");
     const old = `# raised by kim, ticket 4711\n${renderManifest(pod("kube-vip", ["kube-vip", "--v=4"]))}`;
     fs.mkdirSync(manifestDirectory, { recursive: true });
     fs.writeFileSync(target, old, { mode: 0o600 });

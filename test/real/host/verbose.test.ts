@@ -74,8 +74,11 @@ describe("--verbose over a real sshd", function () {
     fs.writeFileSync(path.join(project.folder, "stacks/Pulumi.site.yaml"), stringify({ config }));
     await project.succeed("stack", "init", "site");
 
-    const quiet = await run("preview", "--json");
-    const verbose = await run("preview", "--json", "--verbose");
+    // The pod works, so the revert of its unknown flag needs consent.
+    const [{ risks }] = JSON.parse((await run("preview", "--json")).stdout).blockers;
+    const consent = ["--accept", risks[0].id];
+    const quiet = await run("preview", "--json", ...consent);
+    const verbose = await run("preview", "--json", "--verbose", ...consent);
     expect(quiet.stderr).to.equal("");
     // Digests have a random key in each run.
     const stable = (json: string) => json.replace(/"(seconds|ageSeconds|duration|digest)": .*/g, "");
@@ -86,7 +89,7 @@ describe("--verbose over a real sshd", function () {
     );
     expect(verbose.stderr).to.contain("cp-0: probe sections: host exit 0");
 
-    const up = await run("up", "--yes", "--skip-preview", "--verbose");
+    const up = await run("up", "--yes", "--skip-preview", "--verbose", ...consent);
     expect(fs.readFileSync(target, "utf8")).to.contain(planted.declared);
     expect(up.stderr).to.contain("> cp-0: step writeManifest").and.contain("< cp-0: done");
 
