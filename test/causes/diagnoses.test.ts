@@ -280,7 +280,7 @@ describe("a kubelet that is not executable", () => {
 });
 
 describe("a process that was killed", () => {
-  it("has no routine log line as its evidence", () => {
+  it("has no log line as its evidence", () => {
     const line = "I0103 02:41:07.000000 1 leaderelection.go:271] successfully acquired lease";
     const [{ evidence }] = find({ containers: [exitedContainer("kube-scheduler", line, { exitCode: 137 })] });
     expect(evidence).to.contain("has exited").and.not.contain("lease");

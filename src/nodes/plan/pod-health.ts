@@ -2,7 +2,6 @@
 // measured on the operator's machine, so a crash of that machine does not change the result.
 
 import { isJsonObject, type JsonObject, valueAt } from "../../core/json";
-import { isRoutineLine } from "../../core/last-error";
 import { hasExited, isUnchecked, outdatedBecause, type SeenContainer } from "../container-diff";
 import {
   type ContainerObservation,
@@ -159,7 +158,10 @@ function judgeContainer(
   if (observed.state !== "running") {
     // A container from an older manifest says nothing about the current one.
     const isStale = isOlder || outdated !== undefined;
-    const reason = describeState(observed);
+    const { message: _lastLine, ...silent } = observed;
+    // Its log says nothing about why it was killed.
+    const wasKilled = observed.state === "exited" && observed.exitCode !== 0 && wasStopped(observed);
+    const reason = describeState(wasKilled ? silent : observed);
     const endedAt = isStale ? undefined : overdueExitTime(pod, observed, nowSeconds);
     if (endedAt !== undefined) return { kind: "ignored", reason, since: 0, endedAt };
     return isStale ? { kind: "ignored", reason, since: 0 } : { kind: "failing", reason, since: 0, isRetried: true };
@@ -254,8 +256,7 @@ export function isFromOlderManifest(
 
 function describeState(container: ContainerObservation): string {
   const reason = container.reason === undefined ? "" : ` (${container.reason})`;
-  const line = container.message?.trim();
-  const message = line === undefined || (wasStopped(container) && isRoutineLine(line)) ? "" : `: ${line}`;
+  const message = container.message === undefined ? "" : `: ${container.message.trim()}`;
   const state = container.state === "exited" ? "has exited" : `is ${container.state}`;
   return `container ${container.name} ${state}${reason}${message}`;
 }
