@@ -35,7 +35,7 @@ describe("documented commands on a BOSH director", function () {
     await terminal.type("quorate stack init prod");
     const { exitCode, output } = await terminal.type("quorate up -s prod --yes --skip-preview");
     expect(exitCode, output).to.equal(0);
-    expect(output).to.contain("All 4 nodes are in sync; nothing was changed.");
+    expect(output).to.contain("All 4 nodes are in sync; nothing was changed; BOSH does not report");
   });
 
   const pages = Object.entries(pksPages).map(([name, rows]) => ({ name, rows }));
