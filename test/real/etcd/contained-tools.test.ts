@@ -145,6 +145,15 @@ describe("a node whose only etcdctl is in etcd's image", function () {
     expect({ state, revision: offline?.revision }).to.deep.equal({ state: "present", revision: 1_000_000_000 });
   });
 
+  it("does not wait for a containerd that has no socket", () => {
+    const { CONTAINERD_ADDRESS } = env;
+    env.CONTAINERD_ADDRESS = join(root, "stopped.sock");
+    const { stdout, stderr } = ask("tool");
+    env.CONTAINERD_ADDRESS = CONTAINERD_ADDRESS;
+    expect(stdout).to.contain("etcd Version: 3.5");
+    expect(stderr).to.contain("etcdutl").and.not.contain("stopped.sock");
+  });
+
   it("explains how to provide the tools when containerd has none either", () => {
     rmSync(join(root, "etcd.yaml"));
     const { exitCode, stderr } = apply({

@@ -357,6 +357,11 @@ export const singles: readonly CauseFault[] = [
     says: /containerd is stopped/,
   },
   {
+    name: "a stopped runtime, with all pods down",
+    make: "systemctl stop kubelet; crictl ps -q | xargs -r crictl stop -t 1 >/dev/null; systemctl stop containerd",
+    says: /containerd is stopped/,
+  },
+  {
     name: "a runtime whose configuration is broken",
     make: "echo 'broken = [' >> /etc/containerd/config.toml; systemctl restart containerd; true",
     code: "runtime-configuration-broken",
