@@ -104,6 +104,16 @@ describe("an emptied etcd on a real host", function () {
     expect(await lab.etcdctl("get last", host)).to.contain("acknowledged");
   });
 
+  it("leaves that return to the operator once the other cluster has run for hours", async () => {
+    await startEmpty(
+      "sed -i 's#^ETCD_DATA_DIR=.*#&-typo#' /etc/etcd.env; find /var/lib/etcd -exec touch -d -3hours {} +",
+    );
+    expect(expectExit(await project.up(), 3)).to.contain("back to /var/lib/etcd, restart etcd");
+    await host.run("grep -q etcd-typo /etc/etcd.env && sed -i s/-typo// /etc/etcd.env && systemctl restart etcd");
+    expectExit(await project.up(), 0);
+    expect(await lab.etcdctl("get last", host)).to.contain("acknowledged");
+  });
+
   for (const isKubernetes of [true, false])
     it(`is not adopted by a new project next to member.bak, ${isKubernetes ? "with" : "without"} Kubernetes`, async () => {
       if (!isKubernetes) await lab.etcdctl("del /registry/namespaces/kube-system", host);

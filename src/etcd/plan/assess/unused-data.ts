@@ -18,6 +18,8 @@ export interface UnusedData {
   readonly createdAtSeconds?: number | undefined;
   /** True if it has the cluster's ID. A restored copy has another ID, and is older than its files. */
   readonly isOwn: boolean;
+  /** True if it is the declared directory, while etcd runs on another. */
+  readonly isDeclared?: boolean;
 }
 
 /** Checks whether etcd responds although no process uses the data in the declared directory. */
@@ -30,9 +32,11 @@ export function findUnusedData(views: readonly ObservedView[], recordedId: strin
   const found = views.flatMap(({ node, etcd }) => {
     const { directory, identity, writtenAtSeconds, damage, isQuarantined, others = [] } = etcd.data;
     const isUsable = isServingElsewhere(etcd) && damage === undefined && !isQuarantined;
-    const all = [...others];
-    if (isUsable && identity !== undefined && writtenAtSeconds !== undefined)
-      all.push({ path: `${directory}/member`, writtenAtSeconds, clusterId: identity.clusterId });
+    const declared =
+      isUsable && identity !== undefined && writtenAtSeconds !== undefined
+        ? [{ path: `${directory}/member`, writtenAtSeconds, clusterId: identity.clusterId, isDeclared: true }]
+        : [];
+    const all = [...others, ...declared];
     const ownId = recordedId ?? clusterHeldBy(etcd);
     return all.map(({ clusterId, ...data }) => ({ node, ...data, isOwn: clusterId === (ownId ?? clusterId) }));
   });

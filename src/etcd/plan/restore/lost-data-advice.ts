@@ -1,6 +1,7 @@
 // Advises on a cluster whose members have all lost their data: first the newest intact copy, then the backup, and the empty cluster last.
 
-import { type Advice, advice, commandFor, joinAdvice } from "../../../core/advice";
+import { dirname } from "node:path/posix";
+import { type Advice, advice, commandFor, joinAdvice, quorate } from "../../../core/advice";
 import { type RestoreAction, restoreNewestBackup } from "../../../core/next-action";
 import { type EtcdQuorum, observedViews } from "../../assessment";
 import { hasNeverJoined, type Planning } from "../../planning";
@@ -62,5 +63,10 @@ export function adviseOnLostData(planning: Planning): LostDataAdvice | undefined
   const adoption = adviseAdoption(planning, serving[0]?.nodes[0]);
   const keep = adoption && advice`; only to keep the running cluster without that data, ${adoption.text}`;
   const restores = ways.map(({ restore }) => restore);
-  return { text: advice`${text}${keep ?? ""}`, risks: adoption?.risks, restores, discarded };
+  // No restore starts a member whose settings name another directory than the declared one.
+  const left = unused.find(({ isDeclared }) => isDeclared);
+  const back =
+    left &&
+    advice`set etcd's data directory on ${left.node} back to ${dirname(left.path)}, restart etcd and run ${quorate("up")}; if data is still missing, `;
+  return { text: advice`${back ?? ""}${text}${keep ?? ""}`, risks: adoption?.risks, restores, discarded };
 }
