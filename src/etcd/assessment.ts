@@ -212,6 +212,8 @@ export interface ForeignCluster {
   readonly nodes: readonly string[];
   /** The nodes that still have the recorded cluster's data. */
   readonly ownNodes: readonly string[];
+  /** The node whose declared directory has the cluster's data, while a wrong setting has started etcd on another. */
+  readonly returningNode?: string | undefined;
 }
 
 export interface EtcdEvidence {

@@ -15,7 +15,7 @@ import { findForeignCluster } from "./assess/foreign-cluster";
 import { minimumRevisionOf } from "./assess/minimum-revision";
 import { diskFullBlocker } from "./disk-space";
 import { deadAddressBlockers, memberBlockers } from "./members/blockers";
-import { returnToDeclaredData } from "./members/return-to-data";
+import { findReturningNode, returnToDeclaredData } from "./members/return-to-data";
 import { retiredForkBlockers } from "./members/uncounted-retired";
 import { type PlanPart, refuse } from "./plan-part";
 import { memberListBlocker, startBlocker } from "./preflight";
@@ -73,7 +73,7 @@ export function refuseForeign(planning: Planning, blockers: readonly EtcdBlocker
   const foreign = findForeignCluster(planning.input);
   if (foreign === undefined) return undefined;
   const reported = blockers.find(isAboutIdentity);
-  if (reported !== undefined) return { ...foreign, refusal: reported };
+  if (reported !== undefined) return { ...foreign, refusal: reported, returningNode: findReturningNode(planning) };
   const restore = openedRestore(etcd);
   if (restore !== undefined && !isRestoreLeftOver(etcd, history)) {
     // A restore whose source is accepted may still need certificates, files or a container runtime first.

@@ -104,7 +104,7 @@ describe("an emptied etcd on a real host", function () {
     expect(await lab.etcdctl("get last", host)).to.contain("acknowledged");
   });
 
-  it("leaves that return to the operator once the other cluster has run for hours", async () => {
+  it("leaves that return to the operator if the cluster may have run elsewhere for hours", async () => {
     await startEmpty(
       "sed -i 's#^ETCD_DATA_DIR=.*#&-typo#' /etc/etcd.env; find /var/lib/etcd -exec touch -d -3hours {} +",
     );

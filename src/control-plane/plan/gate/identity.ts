@@ -3,6 +3,8 @@
 
 import type { Disturbance } from "../../../core/disturbance";
 import { isEtcdStep } from "../../../etcd/steps";
+import { componentOfService } from "../../../nodes/declaration";
+import { isFileDrift } from "../../../nodes/files/drift";
 import { observedNode } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import { isWait, type Step } from "../../step";
@@ -20,9 +22,11 @@ export function isIdle(step: Step, plan: Plan, facts: PassFacts): boolean {
 }
 
 /** Only the nodes that still have the recorded cluster's data are repaired. */
-function onForeignCluster({ etcd, blockers }: Plan, step: Step): Hazards {
+function onForeignCluster({ etcd, blockers, drifts }: Plan, step: Step): Hazards {
   if (etcd?.foreign === undefined) return [];
-  const { ownNodes, refusal } = etcd.foreign;
+  const { ownNodes, refusal, returningNode } = etcd.foreign;
+  const readers = drifts.filter(isFileDrift).flatMap((drift) => (drift.node === returningNode ? drift.readers : []));
+  if (step.node === returningNode && readers.some((reader) => componentOfService(reader) === "etcd")) return [];
   const isOfOwnCluster =
     ownNodes.includes(step.node) || (ownNodes.length > 0 && isEtcdStep(step) && etcd.chain.includes(step));
   // guard: change-foreign-cluster

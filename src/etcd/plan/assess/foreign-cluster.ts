@@ -9,8 +9,6 @@ import type { EtcdPlanInput } from "../../planning";
 import { acceptedRevision, identifyCluster, isForeign } from "./cluster-identity";
 import { whyEmptied } from "./emptied";
 import { minimumRevisionOf } from "./minimum-revision";
-import { findMovedData, gapSecondsMax } from "./moved-data";
-import { findUnusedData } from "./unused-data";
 import { memberHeldBy } from "./voters";
 import { servingClusters } from "./votes";
 
@@ -32,8 +30,7 @@ export function findForeignCluster(facts: ClusterFacts): ForeignCluster | undefi
       const quorum =
         serving.find(({ nodes }) => nodes.includes(view.node)) ?? serving.find((group) => listsMember(group, view));
       const difference = quorum === undefined ? compareDisk(facts, view) : compareServing(facts, quorum);
-      const isOwn = difference?.kind === "emptied" && hasJustLeftItsData(facts, view);
-      return { node: view.node, isServing: quorum !== undefined, difference: isOwn ? undefined : difference };
+      return { node: view.node, isServing: quorum !== undefined, difference };
     });
   const ownNodes = holders.filter(({ difference }) => difference === undefined).map(({ node }) => node);
   const others = holders.filter(({ node }) => !ownNodes.includes(node));
@@ -47,17 +44,6 @@ export function findForeignCluster(facts: ClusterFacts): ForeignCluster | undefi
   const isMinority = others.length < majority && (ownNodes.length > 0 || first.difference.kind === "behind");
   if (!first.isServing && (isLagging || isMinority)) return undefined;
   return { ...first.difference, nodes: others.map(({ node }) => node), ownNodes };
-}
-
-/**
- * Checks whether a wrong setting has started the member on an empty directory, beside its intact data. The repair of that setting hides
- * the new cluster's writes, so it runs unasked only shortly after the mistake.
- */
-function hasJustLeftItsData(facts: ClusterFacts, view: ObservedView): boolean {
-  const { node, etcd, timeSeconds } = view;
-  const left = findUnusedData([view], facts.history.lastClusterId).find(({ isDeclared }) => isDeclared);
-  if (left?.isOwn !== true || Math.abs(timeSeconds - left.writtenAtSeconds) > gapSecondsMax) return false;
-  return findMovedData(etcd, facts.etcd.members[node]?.name ?? node) === undefined;
 }
 
 function listsMember({ clusterId, members }: EtcdQuorum, { etcd }: ObservedView): boolean {

@@ -16,13 +16,9 @@ import { stopAllWriters } from "../restore";
 
 /** Returns no steps unless it is safe to restart etcd as declared. The API servers stop first, because they cache the empty cluster. */
 export function returnToDeclaredData(planning: Planning): readonly EtcdStep[] {
-  const { etcd, history, definitionDrifts } = planning.input;
-  const views = observedViews(planning.input.views);
-  const [quorum, ...others] = servingClusters(etcd, views);
-  const view = views.find(({ node }) => node === quorum?.nodes[0]);
-  if (view === undefined || quorum?.members.length !== 1 || others.length > 0) return [];
-  if (views.length < planning.input.views.length) return [];
-  if (!isEmptyStore(quorum.revision, 0) && whyEmptied({ etcd, views, history }, quorum) === undefined) return [];
+  const { etcd, definitionDrifts } = planning.input;
+  const { view, quorum } = findEmptyMember(planning) ?? {};
+  if (view === undefined || quorum === undefined) return [];
   const { node } = view;
   const isDrifted = definitionDrifts[node] !== undefined;
   const isConfigured = view.etcd.settings?.configured?.dataDirectory === view.etcd.data.directory;
@@ -37,6 +33,27 @@ export function returnToDeclaredData(planning: Planning): readonly EtcdStep[] {
     ...(isDrifted ? [startMember(planning, node, declaredCluster(planning.settings), etcd.token, reason)] : []),
     waitForMember(planning, node, true, reason),
   ];
+}
+
+/** Returns the node that may take the same way back by the repair of a declared file, such as etcd's environment file. */
+export function findReturningNode(planning: Planning): string | undefined {
+  const { view, quorum } = findEmptyMember(planning) ?? {};
+  if (view === undefined || quorum === undefined) return undefined;
+  return hasNewestData(planning, view) && !mayHaveRunElsewhere(view, quorum) ? view.node : undefined;
+}
+
+/** Returns the only serving member, if it is a cluster of its own that has started empty. */
+function findEmptyMember({
+  input,
+}: Planning): { readonly view: ObservedView; readonly quorum: EtcdQuorum } | undefined {
+  const { etcd, history } = input;
+  const views = observedViews(input.views);
+  const [quorum, ...others] = servingClusters(etcd, views);
+  const view = views.find(({ node }) => node === quorum?.nodes[0]);
+  if (view === undefined || quorum?.members.length !== 1 || others.length > 0) return undefined;
+  if (views.length < input.views.length) return undefined;
+  const isEmpty = isEmptyStore(quorum.revision, 0) || whyEmptied({ etcd, views, history }, quorum) !== undefined;
+  return isEmpty ? { view, quorum } : undefined;
 }
 
 function hasNewestData(planning: Planning, { node, etcd }: ObservedView): boolean {
