@@ -137,8 +137,10 @@ export type SnapshotSources =
 export function snapshotSources(planning: Planning): SnapshotSources {
   const { quorum, clusterState } = planning.assessment;
   // Taking a backup does not change the cluster, so a partly observed voter (for example, one with a large database) is an
-  // acceptable fallback.
-  const partlyObserved = planning.assessment.members.filter(({ state }) => state === "half-seen");
+  // acceptable fallback. So is a leader that counts as starting because its files were not found.
+  const partlyObserved = planning.assessment.members.filter(
+    ({ state, isCounted, isLeader }) => state === "half-seen" || (state === "starting" && isCounted && isLeader),
+  );
   const sources = [...healthyVoters(planning), ...partlyObserved];
   if (quorum !== undefined && sources.length > 0) return { kind: "ready", quorum, sources };
   const [denied] = accessBlockers(planning);
