@@ -88,7 +88,8 @@ function clashesIn(page: Page): Promise<unknown> {
 
 /** Returns the report's texts that the page does not show. */
 async function missingFrom(page: Page, report: Report): Promise<readonly string[]> {
-  const plain = (text: string) => text.replace(/\s+/g, " ").trim();
+  // The page shows a command as code, without its backticks.
+  const plain = (text: string) => text.replaceAll("`", "").replace(/\s+/g, " ").trim();
   const shown = plain((await page.evaluate("document.body.innerText")) as string);
   return textsOf(report).filter((text) => !shown.includes(plain(text)));
 }
