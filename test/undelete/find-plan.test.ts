@@ -86,6 +86,15 @@ describe("finding the plan of an undelete", () => {
     expect((await doubtsIfCompactedAt(8)).join()).to.contain("there may be a later deletion");
   });
 
+  it("gives the start of etcd's history as a revision if no lease dates it", async () => {
+    const file = historyOf("live.db", [system, namespace]);
+    const options = { keys: [], namespaces: ["shop"] };
+    const target = { objects: indexVersions([system, namespace], options), options, hasStore: false, etcd: { file } };
+    const request = readRequest(new TestContext(), [], { namespace: ["shop"] }, 0);
+    const { source } = await findPlan({ directory: "", notify: () => undefined, own: (open) => open }, target, request);
+    expect(source.description).to.equal("the deletions since revision 0, back to etcd's history");
+  });
+
   it("takes no deletion from another cluster [guard: undelete-search-other-cluster]", async () => {
     const other = stored("Namespace", "kube-system", {}, { uid: "other" });
     const { plan } = await planFrom([other, namespace, secret, secret.key]);

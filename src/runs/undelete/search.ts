@@ -177,7 +177,8 @@ export class Search {
     if (compactedRevision >= untilRevision) return undefined;
     const revision = Math.min(snapshot.revision, untilRevision);
     const dated = datedRevisions(snapshot.events(compactedRevision), options.keys);
-    let atMs = dated[0]?.atMs ?? takenAtMs;
+    // Without leases, a backup still reaches back to the time when it was taken. The live history has no such time.
+    let atMs = dated[0]?.atMs ?? (origin.kind === "history" ? undefined : takenAtMs);
     const start = { revision: compactedRevision, atMs, origin };
     const stretch = recordStretch(this.lives, snapshot.entriesAt(compactedRevision), start, options);
     const times = new Map(dated.map((point) => [point.revision, point.atMs]));
