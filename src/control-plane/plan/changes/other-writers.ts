@@ -30,7 +30,8 @@ function findWriter(node: ObservedNode, { path, notLoadedBy = [], readers }: Fil
   return writtenBy ?? (changedBack?.isRepeated || isPrompt ? unknownWriter : undefined);
 }
 
-const unknownWriter = "a program that has changed it back after `up` had written it";
+// A step that creates a missing file leaves no copy in the archive, so another operator's `up` looks like any other program.
+const unknownWriter = "a program, or `up` in another checkout, that has changed it back since the last repair";
 
 /** Returns the refusal to revert a valid file on a node that works with it. */
 // guard: revert-rewritten-file
