@@ -70,7 +70,8 @@ export async function observeAll(
 export async function observeSkippingHashes(
   ...[controlPlane, nodes, wish, justSeen]: Parameters<typeof observeAll>
 ): Promise<readonly NodeObservation[]> {
-  const observations = await observeAll(controlPlane, nodes, { ...wish, ...skippingHash }, justSeen);
+  const sections = { ...wish?.sections, ...skippingHash.sections };
+  const observations = await observeAll(controlPlane, nodes, { ...wish, sections }, justSeen);
   const isEnough = !lacksHashes(observations) || !needsHashes(observations);
   return isEnough ? observations : observeAll(controlPlane, nodes, wish, observations);
 }

@@ -23,6 +23,7 @@ import type { History } from "../plan/history";
 import { IgnoredParts } from "../plan/scope/ignored-parts";
 import { withSetAsideNodes } from "../plan/scope/set-aside";
 import { discoverControlPlane, type ObserveNodes, observeInstalled } from "./discover";
+import { withHashes } from "./freshness";
 
 /** A run's last plan, and what it was made from. */
 export interface LastPlan {
@@ -103,7 +104,7 @@ async function observeWithDiagnostics(declared: ControlPlaneDeclaration, observe
     return { watched: controlPlane, observed: observations, declarable: etcd.kind === "seen" ? etcd.etcd : undefined };
   }
   // The plan has compared the members' data, if that was due.
-  const wish = { ...skippingHash, withClues: true };
+  const wish = { sections: { ...withHashes, ...skippingHash.sections }, withClues: true };
   const services = Object.values(declared.nodes).flatMap((node) => Object.keys(node.services));
   const { watched, observed } = services.some((name) => isKubelet(name) || name === "kube-apiserver")
     ? { watched: declared, observed: await observe(declared, wish) }

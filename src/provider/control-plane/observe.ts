@@ -80,9 +80,9 @@ function planRepair(
   const isWhole = part.declares === undefined;
   return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
     const record = context.openRecord(clock);
-    // Read every section. Passing `sections` lets the diagnosis and the repair reuse the ones that have not changed by then.
-    // It costs a fingerprint of every section, which a drift check of healthy nodes would never use.
-    const wish = record?.order.isPreviewOnly === true ? {} : { sections: {} };
+    // Read every section. Passing `sections` lets the diagnosis, the repair and the check before an all-clear reuse the ones that have
+    // not changed by then. It costs a fingerprint, which a drift check of healthy nodes uses only if etcd is declared.
+    const wish = record?.order.isPreviewOnly === true && controlPlane.etcd === undefined ? {} : { sections: {} };
     const observeNodes = record?.order.skipsHashes === true ? observeSkippingHashes : observeAll;
     const observeNow = () => observeNodes(withRetiredNodes(controlPlane), nodes, wish);
     // Only a preview waits for the policy's store. A repair must not depend on it.
