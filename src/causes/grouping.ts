@@ -35,13 +35,14 @@ export function groupUnderCauses(
   // In a fork, the rejected members may be the ones with the newest data.
   const isForked = symptoms.some(({ kind }) => kind === "etcd-forked");
   const isRejectedByFork = ({ code }: Finding): boolean => isForked && code === "etcd-member-removed";
+  const mayExplainFork = (cause: Finding): boolean => cause.about === "etcd" && !isRejectedByFork(cause);
   for (const symptom of symptoms) {
     const pair = [symptom.path, symptom.path?.replace(/\.crt$/, ".key")];
     const isSameFile = ({ where, path }: Finding) => where === symptom.where && pair.includes(path);
     if (symptom.kind === "certificate" && ordered.some(isSameFile)) continue;
     const [nearest] = sorted
       .filter(({ finding }) => finding.where === symptom.where)
-      .filter(({ finding }) => symptom.kind !== "etcd-forked" || !isRejectedByFork(finding))
+      .filter(({ finding }) => symptom.kind !== "etcd-forked" || mayExplainFork(finding))
       .flatMap(({ finding, components }) =>
         components
           .flatMap((component) => distanceTo(componentOf(symptom), component) ?? [])
@@ -81,22 +82,31 @@ function groupSymptoms(symptoms: readonly Finding[], nodes: readonly NodeFacts[]
     if (pod === undefined || isWaitingForOthers(pod)) return true;
     return pod.currentContainers.length > 0 && pod.currentContainers.every(wasStopped);
   };
-  const rootOf = (symptom: Finding) =>
-    symptom.severity === "note" || !isDependent(symptom)
-      ? undefined
-      : ordered.find(
-          (other) =>
-            other !== symptom &&
-            other.severity === "fault" &&
-            other.where === symptom.where &&
-            // A certificate counts as a part of the host, but stops no service.
-            !(other.kind === "certificate" && symptom.kind === "service-not-running") &&
-            (distanceTo(componentOf(symptom), componentOf(other)) ?? 0) > 0,
-        );
+  const lostQuorum = ordered.find(({ kind }) => kind === "etcd-quorum-lost");
+  const dependencyOf = (symptom: Finding) => {
+    // Without a quorum, no member has a leader.
+    if (lostQuorum !== undefined && symptom.kind === "etcd-member" && symptom.variant === "isolated") return lostQuorum;
+    if (symptom.severity === "note" || !isDependent(symptom)) return undefined;
+    return ordered.find(
+      (other) =>
+        other !== symptom &&
+        other.severity === "fault" &&
+        other.where === symptom.where &&
+        // A certificate counts as a part of the host, but stops no service.
+        !(other.kind === "certificate" && symptom.kind === "service-not-running") &&
+        (distanceTo(componentOf(symptom), componentOf(other)) ?? 0) > 0,
+    );
+  };
+  const rootOf = (symptom: Finding): Finding => {
+    const dependency = dependencyOf(symptom);
+    return dependency === undefined ? symptom : rootOf(dependency);
+  };
   return ordered
-    .filter((symptom) => rootOf(symptom) === undefined)
+    .filter((symptom) => rootOf(symptom) === symptom)
     .map((symptom) => {
-      const explains = ordered.filter((other) => rootOf(other) === symptom).map(({ cause }) => cause);
+      const explains = ordered
+        .filter((other) => other !== symptom && rootOf(other) === symptom)
+        .map(({ cause }) => cause);
       return explains.length === 0 ? symptom : { ...symptom, explains };
     });
 }

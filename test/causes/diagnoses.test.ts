@@ -3,6 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { expect } from "chai";
 import { findCauses } from "../../src/causes";
+import { groupUnderCauses } from "../../src/causes/grouping";
 import { withApiChecks } from "../../src/control-plane/converge/api-checks";
 import { causesOutsidePlan, diagnoseNodes } from "../../src/control-plane/doctor/diagnose";
 import { noHistory } from "../../src/control-plane/plan/propose/etcd";
@@ -291,5 +292,16 @@ describe("a process that was killed", () => {
     const evidence = members({ metrics: { events: elections(5, 20, 40, 60, 90) } }, { etcd: { service } });
     const found = find({ ...evidence, containers: [exitedContainer("kube-scheduler", "leaderelection lost")] });
     expect(found.map(({ kind }) => kind)).to.deep.equal(["pod-not-running"]);
+  });
+});
+
+describe("a lost key", () => {
+  it("is one problem, although its certificate no longer works either", () => {
+    const lost = fault("file-missing", "cp-0", "the key is missing", { path: "/pki/apiserver.key" });
+    const certificates = ["apiserver", "front-proxy-client"].map((name) =>
+      fault("certificate", "cp-0", `${name}.crt has no key`, { path: `/pki/${name}.crt` }),
+    );
+    const findings = groupUnderCauses([{ finding: lost, components: ["kube-apiserver"] }], certificates, []);
+    expect(findings.map(({ path }) => path)).to.deep.equal(["/pki/apiserver.key", "/pki/front-proxy-client.crt"]);
   });
 });

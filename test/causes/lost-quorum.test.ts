@@ -4,9 +4,12 @@ import { expect } from "chai";
 import { unreachableNode } from "../../src/adapters/script-run";
 import { findCauses } from "../../src/causes";
 import { discoverEtcd, guessEtcd } from "../../src/control-plane/discover/etcd";
+import { causesOutsidePlan, diagnoseNodes } from "../../src/control-plane/doctor/diagnose";
 import { findFaults } from "../../src/control-plane/doctor/findings";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
 import type { EtcdFault } from "../../src/etcd/simulated/etcd-fault";
 import { worldOfMembers } from "../../src/simulator/bare-nodes";
+import { withDiagnostics } from "../../src/simulator/diagnostics";
 import { observeNode } from "../../src/simulator/observe/node";
 import { controlPlaneOfMembers } from "../../src/simulator/rehearsal/scenario-subject";
 import { declare, nodeNames } from "../etcd/plan/builders";
@@ -16,7 +19,8 @@ import { expectWording } from "../wording";
 function observe(faults: readonly EtcdFault[], declaration: object = {}) {
   const controlPlane = controlPlaneOfMembers(declare(3, "systemd", declaration), {});
   const world = worldOfMembers(withFaults(clusterOf("systemd", "3.5.21"), ...faults), "seed");
-  return { controlPlane, observations: nodeNames(3).map((node) => observeNode(world, node, controlPlane)) };
+  const observations = nodeNames(3).map((node) => withDiagnostics(world, observeNode(world, node, controlPlane)));
+  return { controlPlane, observations };
 }
 
 describe("doctor without a quorum", () => {
@@ -34,6 +38,14 @@ describe("doctor without a quorum", () => {
       expect(first).to.include({ kind: "etcd-quorum-lost", severity: "fault", about: "quorum" });
       expectWording(first?.cause);
     });
+
+  it("lists a survivor without a leader under the lost quorum", () => {
+    const { controlPlane, observations } = observe(damaged.slice(0, 2));
+    const { findings } = diagnoseNodes(controlPlane, observations);
+    expect(findings.filter(({ variant }) => variant === "isolated")).to.deep.equal([]);
+    const lost = findings.find(({ kind }) => kind === "etcd-quorum-lost");
+    expect(lost.explains).to.deep.equal(["etcd member cp-1 is running but has no leader (isolated)"]);
+  });
 
   it("knows the members of unreachable nodes from the survivor's write-ahead log when no etcd is declared", () => {
     const { controlPlane, observations } = observe([
@@ -78,5 +90,24 @@ describe("doctor without a quorum", () => {
     it("does not guess from the address of a jump host", () => {
       expect(seenWith({ left: "cp-2.lab", right: "cp-2.lab" }).kind).to.equal("unclear");
     });
+  });
+});
+
+describe("a cluster with another identity than the declared one", () => {
+  const identity = "1234567890abcdef";
+
+  it("is a problem of its own beside a full disk", () => {
+    const { controlPlane, observations } = observe([{ kind: "disk-full", node: "cp-0" }], { identity });
+    const { findings } = diagnoseNodes(controlPlane, observations);
+    expect(findings.map(({ kind }) => kind)).to.include.members(["disk-full", "etcd-forked"]);
+  });
+
+  it("is left to the plan, whose state follows a restore", () => {
+    const { controlPlane, observations } = observe([{ kind: "etcd-data-damaged", node: "cp-0" }]);
+    const plan = { ...planControlPlane(controlPlane, observations), steps: [] };
+    const causes = causesOutsidePlan(controlPlane, observations, plan);
+    expect(causes.map(({ code }) => code)).to.deep.equal(["etcd-data-damaged"]);
+    const outdated = { ...controlPlane, etcd: { ...controlPlane.etcd, identity } };
+    expect(causesOutsidePlan(outdated, observations, plan)).to.deep.equal(causes);
   });
 });
