@@ -67,7 +67,7 @@ describe("etcd's directories on a node", () => {
   }
 
   /** Returns the probe's data section, which reports obstacles to moving the data. */
-  function probeText(declared: object = {}): string {
+  function probeText(declared: object = {}, variables: object = {}): string {
     const settings = at(declared);
     const { archiveDirectory, dataDirectory } = settings;
     const places = { archiveDirectory, directories: [dataDirectory], manifestDirectory: "/nowhere" };
@@ -79,6 +79,7 @@ describe("etcd's directories on a node", () => {
       pod: undefined,
       unit: undefined,
       declaredImages: [],
+      ...variables,
     });
   }
   const parse = (stdout: string) => parseMemberData({ stdout, stderr: "", exitCode: 0, timedOut: false });
@@ -99,6 +100,19 @@ describe("etcd's directories on a node", () => {
     const { stdout } = run(probeText());
     const marks = [...stdout.matchAll(/^quarantined (.*)$/gm)].map(([, mark = ""]) => decodeText(mark));
     expect(marks).to.deep.equal(["2a", "ff"]);
+  });
+
+  it("looks into the directories that a manifest names, also once it is paused", () => {
+    fill(data);
+    const manifestDirectory = join(root, "manifests");
+    const pausedManifest = join(root, "paused.yaml");
+    mkdirSync(manifestDirectory);
+    const probe = probeText({}, { pod: "etcd", manifestDirectory, pausedManifest });
+    for (const manifest of [pausedManifest, join(manifestDirectory, "etcd.yaml")]) {
+      writeFileSync(manifest, "- hostPath:\n    path: /var/lbi/etcd\n");
+      expect(parse(run(probe).stdout).emptyPaths, manifest).to.deep.equal(["/var/lbi/etcd"]);
+      rmSync(manifest);
+    }
   });
 
   it("moves the data behind a symlink, and reports files that could not be moved [guard: archive-leaves-data-behind]", () => {
