@@ -22,6 +22,12 @@ function byDepth(a: Finding, b: Finding): number {
   return depthOf(componentOf(a)) - depthOf(componentOf(b));
 }
 
+/** No fault of a host or a service explains lost or foreign data: it remains after their repair. */
+function mayExplain(cause: Finding, symptom: Finding): boolean {
+  const isAboutData = ["node-reset", "etcd-forked", "etcd-revision-went-back"].includes(symptom.kind);
+  return !isAboutData || (cause.about === "etcd" && cause.code !== "etcd-member-removed");
+}
+
 /** Returns the causes, deepest first and each with the symptoms that it explains, then the other symptoms. Timeouts come last. */
 export function groupUnderCauses(
   found: readonly FoundCause[],
@@ -35,14 +41,12 @@ export function groupUnderCauses(
   // In a fork, the rejected members may be the ones with the newest data.
   const isForked = symptoms.some(({ kind }) => kind === "etcd-forked");
   const isRejectedByFork = ({ code }: Finding): boolean => isForked && code === "etcd-member-removed";
-  const mayExplainFork = (cause: Finding): boolean => cause.about === "etcd" && !isRejectedByFork(cause);
   for (const symptom of symptoms) {
     const pair = [symptom.path, symptom.path?.replace(/\.crt$/, ".key")];
     const isSameFile = ({ where, path }: Finding) => where === symptom.where && pair.includes(path);
     if (symptom.kind === "certificate" && ordered.some(isSameFile)) continue;
     const [nearest] = sorted
-      .filter(({ finding }) => finding.where === symptom.where)
-      .filter(({ finding }) => symptom.kind !== "etcd-forked" || mayExplainFork(finding))
+      .filter(({ finding }) => finding.where === symptom.where && mayExplain(finding, symptom))
       .flatMap(({ finding, components }) =>
         components
           .flatMap((component) => distanceTo(componentOf(symptom), component) ?? [])
@@ -50,9 +54,7 @@ export function groupUnderCauses(
       )
       .sort((a, b) => a.distance - b.distance);
     if (nearest === undefined && symptom.kind === podUnprobedKind) continue;
-    // No fault of the host explains a reset.
-    if (nearest === undefined || symptom.severity === "note" || symptom.kind === "node-reset")
-      unexplained.push(symptom);
+    if (nearest === undefined || symptom.severity === "note") unexplained.push(symptom);
     else explained.get(nearest.finding)?.push(symptom);
   }
   const roots = ordered.map((finding): Finding => {
@@ -74,6 +76,12 @@ export function groupUnderCauses(
   return [...first, ...others.filter((finding) => !isBase(finding)), ...timeouts];
 }
 
+/** A member's state -> the fault of the cluster that explains it. Without a quorum there is no leader, and in a fork no vote is counted. */
+const clusterFaults = new Map<string | undefined, string>([
+  ["isolated", "etcd-quorum-lost"],
+  ["unknown", "etcd-forked"],
+]);
+
 /** Groups symptoms with no known cause: a component that is down because of a dependency is listed under that dependency. */
 function groupSymptoms(symptoms: readonly Finding[], nodes: readonly NodeFacts[]): readonly Finding[] {
   const ordered = [...symptoms].sort(byDepth);
@@ -82,16 +90,17 @@ function groupSymptoms(symptoms: readonly Finding[], nodes: readonly NodeFacts[]
     if (pod === undefined || isWaitingForOthers(pod)) return true;
     return pod.currentContainers.length > 0 && pod.currentContainers.every(wasStopped);
   };
-  const lostQuorum = ordered.find(({ kind }) => kind === "etcd-quorum-lost");
   const dependencyOf = (symptom: Finding) => {
-    // Without a quorum, no member has a leader.
-    if (lostQuorum !== undefined && symptom.kind === "etcd-member" && symptom.variant === "isolated") return lostQuorum;
+    const clusterFault = symptom.kind === "etcd-member" && clusterFaults.get(symptom.variant);
+    const ofCluster = ordered.find(({ kind }) => kind === clusterFault);
+    if (ofCluster !== undefined) return ofCluster;
     if (symptom.severity === "note" || !isDependent(symptom)) return undefined;
     return ordered.find(
       (other) =>
         other !== symptom &&
         other.severity === "fault" &&
         other.where === symptom.where &&
+        mayExplain(other, symptom) &&
         // A certificate counts as a part of the host, but stops no service.
         !(other.kind === "certificate" && symptom.kind === "service-not-running") &&
         (distanceTo(componentOf(symptom), componentOf(other)) ?? 0) > 0,

@@ -3,10 +3,12 @@
 import { expect } from "chai";
 import { unreachableNode } from "../../src/adapters/script-run";
 import { findCauses } from "../../src/causes";
+import { groupUnderCauses } from "../../src/causes/grouping";
 import { discoverEtcd, guessEtcd } from "../../src/control-plane/discover/etcd";
 import { causesOutsidePlan, diagnoseNodes } from "../../src/control-plane/doctor/diagnose";
 import { findFaults } from "../../src/control-plane/doctor/findings";
 import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
+import { fault } from "../../src/core/finding";
 import type { EtcdFault } from "../../src/etcd/simulated/etcd-fault";
 import { worldOfMembers } from "../../src/simulator/bare-nodes";
 import { withDiagnostics } from "../../src/simulator/diagnostics";
@@ -99,8 +101,18 @@ describe("a cluster with another identity than the declared one", () => {
   it("is a problem of its own beside a full disk", () => {
     const { controlPlane, observations } = observe([{ kind: "disk-full", node: "cp-0" }], { identity });
     const { findings } = diagnoseNodes(controlPlane, observations);
-    expect(findings.map(({ kind }) => kind)).to.include.members(["disk-full", "etcd-forked"]);
+    expect(findings.map(({ kind }) => kind)).to.deep.equal(["disk-full", "etcd-forked"]);
   });
+
+  for (const kind of ["etcd-forked", "etcd-revision-went-back"])
+    it(`is not listed under a stopped kubelet or a bad certificate: ${kind}`, () => {
+      const data = fault(kind, "cp-0", "the data is not the recorded one", { about: "etcd" });
+      const stopped = fault("service-not-running", "cp-0", "kubelet is stopped", { about: "kubelet" });
+      const certificate = fault("certificate", "cp-0", "apiserver.crt has expired", { about: "host" });
+      const full = { finding: fault("disk-full", "cp-0", "the disk is full", { about: "host" }), components: ["host"] };
+      for (const other of [stopped, certificate])
+        for (const causes of [[], [full]]) expect(groupUnderCauses(causes, [other, data], [])).to.include(data);
+    });
 
   it("is left to the plan, whose state follows a restore", () => {
     const { controlPlane, observations } = observe([{ kind: "etcd-data-damaged", node: "cp-0" }]);
