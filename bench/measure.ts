@@ -52,7 +52,7 @@ export async function measure([program = "", ...argv]: readonly string[], option
   const [code] = await once(child, "close").finally(() => clearInterval(timer));
   if (code !== (options.exitCode ?? 0))
     throw new Error(
-      `${[program, ...argv].join(" ")} exited with code ${code}:\n${stdout.slice(0, 3000)}${stderr.slice(-2000)}`,
+      `${[program, ...argv].join(" ")} exited with code ${code}:\n${stdout.slice(-6000)}${stderr.slice(-2000)}`,
     );
   return { seconds: (performance.now() - startedMs) / 1000, stdout, megabytes: megabytes || Number.NaN };
 }
