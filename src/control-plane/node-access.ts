@@ -19,7 +19,9 @@ export interface ObserveOptions extends ExtraSections {
 }
 
 /** For a caller whose decision does not depend on etcd's data hash. */
-export const skippingHash: ObserveOptions = { sections: { "etcd-hash": "not-requested" } };
+export function withoutHash(wish: ObserveOptions = {}): ObserveOptions {
+  return { ...wish, sections: { ...wish.sections, "etcd-hash": "not-requested" } };
+}
 
 export interface WatchRequest {
   /** The node's latest observation. A change is a difference from it. */

@@ -1,6 +1,6 @@
 // Saves a snapshot on a node with etcdctl, and checks that the node has verified it.
 
-import { type NodeAccess, skippingHash } from "../../control-plane/node-access";
+import { type NodeAccess, withoutHash } from "../../control-plane/node-access";
 import { answered } from "../../etcd/observation";
 import type { EtcdSaveSnapshotStep } from "../../etcd/steps/save-snapshot";
 import { valueIn } from "../../nodes/observation";
@@ -12,7 +12,7 @@ export async function saveOnNode(nodes: NodeAccess, save: EtcdSaveSnapshotStep) 
   const failed = (message: string) => ({ kind: "failed", message }) as const;
   const outcome = await nodes.apply(save);
   if (outcome.kind !== "done") return failed(outcome.message);
-  const observation = await nodes.observe(node, skippingHash);
+  const observation = await nodes.observe(node, withoutHash());
   const etcd = observation.kind === "observed" ? valueIn(observation.etcd) : undefined;
   const saved = etcd && answered(etcd.snapshots)?.files.find((snapshot) => snapshot.path === path);
   if (saved === undefined) return failed(`snapshot ${path} not found after it was saved`);

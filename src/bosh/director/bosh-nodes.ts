@@ -4,7 +4,7 @@
 import { openSshNodes } from "../../adapters/open-ssh-node";
 import { unreachableNode } from "../../adapters/script-run";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { type NodeAccess, skippingHash } from "../../control-plane/node-access";
+import { type NodeAccess, withoutHash } from "../../control-plane/node-access";
 import { rejectForecast } from "../../control-plane/step";
 import type { Clock } from "../../core/clock";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
@@ -91,7 +91,7 @@ export function openNodesByShells(
       if (
         "kind" in etcd &&
         etcd.failure === "not-asked" &&
-        (await connection.observe(node, skippingHash)).kind === "unreachable"
+        (await connection.observe(node, withoutHash())).kind === "unreachable"
       )
         await disconnect(node);
       return etcd;

@@ -3,7 +3,7 @@
 
 import { basename, join } from "node:path";
 import { controlPlaneSchema } from "../../control-plane/declaration";
-import { type NodeAccess, skippingHash } from "../../control-plane/node-access";
+import { type NodeAccess, withoutHash } from "../../control-plane/node-access";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { answered } from "../../etcd/observation";
 import type { EtcdSaveSnapshotStep } from "../../etcd/steps/save-snapshot";
@@ -50,7 +50,7 @@ async function storeSnapshot(
   const saved = await nodes.apply(step);
   if (saved.kind !== "done") return { kind: "not-kept", message: saved.message };
   const { node, subject, reason, at, path } = step;
-  const observation = await nodes.observe(node, skippingHash);
+  const observation = await nodes.observe(node, withoutHash());
   const etcd = observation.kind === "observed" ? valueIn(observation.etcd) : undefined;
   const stored = etcd === undefined ? undefined : answered(etcd.snapshots);
   const snapshot = stored?.files.find((candidate) => candidate.path === path);

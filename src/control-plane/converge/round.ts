@@ -10,7 +10,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import { withRetiredNodes } from "../change-members";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { type NodeAccess, type ObserveOptions, skippingHash } from "../node-access";
+import { type NodeAccess, type ObserveOptions, withoutHash } from "../node-access";
 import { withoutRetired } from "../plan/propose/retirement";
 import { type ChangeStep, isWait, type Step, stepKey } from "../step";
 import { planWithApiChecks, withApiChecks } from "./api-checks";
@@ -70,8 +70,7 @@ export async function observeAll(
 export async function observeSkippingHashes(
   ...[controlPlane, nodes, wish, justSeen]: Parameters<typeof observeAll>
 ): Promise<readonly NodeObservation[]> {
-  const sections = { ...wish?.sections, ...skippingHash.sections };
-  const observations = await observeAll(controlPlane, nodes, { ...wish, sections }, justSeen);
+  const observations = await observeAll(controlPlane, nodes, withoutHash(wish), justSeen);
   const isEnough = !lacksHashes(observations) || !needsHashes(observations);
   return isEnough ? observations : observeAll(controlPlane, nodes, wish, observations);
 }

@@ -18,7 +18,7 @@ import { diagnoseNodes, withPlanAdvice } from "../doctor/diagnose";
 import { findFileFaults } from "../doctor/file-findings";
 import { podsOn } from "../doctor/live-plan";
 import type { DeclaredPodNames } from "../inputs/live-inputs";
-import { skippingHash } from "../node-access";
+import { withoutHash } from "../node-access";
 import type { History } from "../plan/history";
 import { IgnoredParts } from "../plan/scope/ignored-parts";
 import { withSetAsideNodes } from "../plan/scope/set-aside";
@@ -104,7 +104,7 @@ async function observeWithDiagnostics(declared: ControlPlaneDeclaration, observe
     return { watched: controlPlane, observed: observations, declarable: etcd.kind === "seen" ? etcd.etcd : undefined };
   }
   // The plan has compared the members' data, if that was due.
-  const wish = { sections: { ...withHashes, ...skippingHash.sections }, withClues: true };
+  const wish = withoutHash({ sections: withHashes, withClues: true });
   const services = Object.values(declared.nodes).flatMap((node) => Object.keys(node.services));
   const { watched, observed } = services.some((name) => isKubelet(name) || name === "kube-apiserver")
     ? { watched: declared, observed: await observe(declared, wish) }

@@ -4,7 +4,7 @@ import { certificatesDeclarationSchema } from "../../certificates/declaration";
 import { hasNewEncryption } from "../../control-plane/capture/encryption";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
 import { withLivePods } from "../../control-plane/doctor/live-plan";
-import { skippingHash } from "../../control-plane/node-access";
+import { withoutHash } from "../../control-plane/node-access";
 import { planCertificates } from "../../control-plane/plan/certificates";
 import { type JsonObject, objectAt } from "../../core/json";
 import { observedNode, valueIn } from "../../nodes/observation";
@@ -40,7 +40,7 @@ export async function captureProtection(
   // BOSH owns the files and certificates of its jobs.
   if (settings["quorate:topology"] === "pks" || (!files && !certificates)) return { settings: {}, notes: [] };
   const controlPlane = { ...withLivePods(seen.controlPlane, seen.observations), certificates: renewal };
-  const wish = { ...skippingHash, withFileSearch: files };
+  const wish = withoutHash({ withFileSearch: files });
   const observe = nodeObserver(undefined, seen.observations);
   const first = await observe(controlPlane, wish);
   // The API checks come with the clues.

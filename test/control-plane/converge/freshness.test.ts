@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { lacksHashes } from "../../../src/control-plane/converge/freshness";
 import { converge, observeSkippingHashes } from "../../../src/control-plane/converge/round";
-import { skippingHash } from "../../../src/control-plane/node-access";
+import { withoutHash } from "../../../src/control-plane/node-access";
 import { voteSections } from "../../../src/control-plane/sections";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
 import { type NodeObservation, nodeObservationSchema, observedNode } from "../../../src/nodes/observation";
@@ -56,7 +56,7 @@ function clusterWith(faults: readonly NodeFault[], version = "3.5.21") {
     return { ...result, story, rounds, before: (step: string) => story[story.indexOf(step) - 1] };
   };
   const planWithoutHashes = async () => {
-    const observations = await Promise.all(["cp-0", "cp-1", "cp-2"].map((node) => nodes.observe(node, skippingHash)));
+    const observations = await Promise.all(["cp-0", "cp-1", "cp-2"].map((node) => nodes.observe(node, withoutHash())));
     return planOf(subject, holder.read(), observations);
   };
   return { up, planWithoutHashes, observe: () => observeSkippingHashes(subject.controlPlane, nodes) };

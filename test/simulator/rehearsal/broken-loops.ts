@@ -2,7 +2,7 @@
 
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
 import { type ConvergeOptions, converge } from "../../../src/control-plane/converge/round";
-import { skippingHash } from "../../../src/control-plane/node-access";
+import { withoutHash } from "../../../src/control-plane/node-access";
 import { type AppliedStep, type ChangeStep, isWait, type Step } from "../../../src/control-plane/step";
 import type { StepOutcome } from "../../../src/core/step";
 import { isEtcdStep } from "../../../src/etcd/steps";
@@ -89,7 +89,7 @@ export const reusesDataDirectory = reusing("data");
 export const skipsHashes: Converge = (options) =>
   converge({
     ...options,
-    nodes: { ...options.nodes, observe: (node, wish) => options.nodes.observe(node, { ...wish, ...skippingHash }) },
+    nodes: { ...options.nodes, observe: (node, wish) => options.nodes.observe(node, { ...wish, ...withoutHash() }) },
   });
 
 /** Returns the step without its forecast marker. */
