@@ -1,5 +1,7 @@
 // The codes for a node that is neither healthy nor broken.
 
+import type { Finding } from "./finding";
+
 /** Checks whether a blocker or finding code reports a timeout. */
 export function isTimeoutCode(code: string | undefined): boolean {
   return code === "observation-timeout" || code === "etcd-timeout";
@@ -11,4 +13,9 @@ export const pendingCode = "observation-pending";
 /** Checks whether a code reports a node that timed out, or is not verified yet. */
 export function isInconclusiveCode(code: string | undefined): boolean {
   return isTimeoutCode(code) || code === pendingCode;
+}
+
+/** Checks whether a finding counts as a fault. A timeout counts only if it explains why something is not running. */
+export function isFault({ severity, code, explains = [] }: Pick<Finding, "severity" | "code" | "explains">): boolean {
+  return severity === "fault" && (!isInconclusiveCode(code) || explains.length > 0);
 }

@@ -38,6 +38,14 @@ describe("the renderer of findings", () => {
     ]);
   });
 
+  it("counts an open check apart from doctor's problems, as its verdict does", () => {
+    const pending = { severity: "fault", kind: "pending", where: "cp-1", cause: "OPEN", code: "observation-pending" };
+    const titleOf = (...findings) => renderFindings(findings, {}, "problem")[0];
+    expect(titleOf(finding, { ...finding, where: "cp-2" })).to.equal("2 problems found:");
+    expect(titleOf(finding, pending)).to.equal("1 problem found, 1 check without a result:");
+    expect(titleOf(pending)).to.equal("1 check without a result:");
+  });
+
   it("gives HTML every part", () => {
     const action = actionOfParts(findingParts(finding));
     expect(action).to.deep.include({

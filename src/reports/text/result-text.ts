@@ -5,6 +5,7 @@ import { acceptedText } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import type { StoredFinding } from "../../core/finding";
 import { blockerParts, findingParts, nextStepLine, type TextParts } from "../../core/finding-text";
+import { isFault } from "../../core/inconclusive-codes";
 import { type PlannedStep, stepText } from "../../core/planned-step";
 import { wrappedLines } from "../../core/wrapped-text";
 import { wholeDirector } from "../run-record";
@@ -156,8 +157,7 @@ export function renderFindings(
   const edits = faults.filter(({ difference }) => difference === "edit");
   const working = faults.filter(({ difference }) => difference === "working-change");
   const rest = faults.filter((finding) => !edits.includes(finding) && !working.includes(finding));
-  // The rows and the verdict of `doctor` count a problem once for each node.
-  const count = noun === "problem" ? rest.flatMap(({ places }) => places).length : rest.length;
+  const found = `${countText(rest.length, rest.length < faults.length ? "fault" : noun)} found`;
   // Each difference is a write that the operator confirms, so none is folded.
   const keyOf = ({ kind, code = kind, difference }: StoredFinding) =>
     isBrief && difference === undefined ? code : undefined;
@@ -174,13 +174,23 @@ export function renderFindings(
     return titled(hasSides ? `${title} (live => declared)` : title, lines);
   };
   return [
-    group(`${countText(count, rest.length < faults.length ? "fault" : noun)} found`, rest),
+    group(noun === "problem" ? problemsTitle(findings) : found, rest),
     group(`${countText(edits.length, "edit")} of the declaration`, edits),
     group(`${countText(working.length, "working change")} on the nodes`, working),
     group(countText(notes.length, "note"), notes),
   ]
     .filter((part) => part.length > 0)
     .flatMap((part, index) => (index === 0 ? part : ["", ...part]));
+}
+
+/** Counts like the rows and the verdict of `doctor`: a problem once for each node, and no check that is still open. */
+function problemsTitle(findings: readonly StoredFinding[]): string {
+  const problems = findings.filter(isFault).length;
+  const open = findings.filter(({ severity }) => severity === "fault").length - problems;
+  return [
+    ...(problems === 0 ? [] : [`${countText(problems, "problem")} found`]),
+    ...(open === 0 ? [] : [`${countText(open, "check")} without a result`]),
+  ].join(", ");
 }
 
 function layOutItem(parts: TextParts, hasAdvice: boolean, screen: Screen, colour?: Colour): readonly string[] {

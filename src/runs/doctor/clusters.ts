@@ -21,7 +21,7 @@ import { isWait } from "../../control-plane/step";
 import { type Service, serviceOf } from "../../control-plane/text/service";
 import { type Advice, advice, maskAdvice, quorate } from "../../core/advice";
 import { type Finding, fault, hasFault, note, shellDeniedCode } from "../../core/finding";
-import { pendingCode } from "../../core/inconclusive-codes";
+import { isFault, pendingCode } from "../../core/inconclusive-codes";
 import { knownFields } from "../../core/known-fields";
 import { isAboutData, type Situation, unfinishedRestoreCode } from "../../core/next-step";
 import type { EtcdHistory } from "../../etcd/assessment";
@@ -34,7 +34,7 @@ import { checkDiscoveredRecovery } from "../discovered-recovery";
 import { BackupKeySearch } from "../open/backup-keys";
 import { nodeObserver, observeUndeclaredNodes, type WaitingSign } from "../open/observer";
 import { findRestoreOffers, offersWithoutDead, type RestoreOffer } from "./restore-offers";
-import { etcdNotAssessedKind, isFault } from "./result";
+import { etcdNotAssessedKind } from "./result";
 
 export interface ClusterNodes {
   readonly nodes: ControlPlaneWithRoles;

@@ -6,7 +6,7 @@ import { daysUntil } from "../../certificates/renewal";
 import { etcdHostsMissingKind } from "../../control-plane/discover/external-etcd";
 import { countText } from "../../core/count";
 import type { Finding } from "../../core/finding";
-import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../../core/inconclusive-codes";
+import { isFault, isTimeoutCode, pendingCode } from "../../core/inconclusive-codes";
 import { isShellDenied, type NodeObservation, valueIn } from "../../nodes/observation";
 import { isSudoFailure } from "../../nodes/sudo-failure";
 import { outdatedVerdict } from "../../reports/outdated";
@@ -105,11 +105,6 @@ function exitCodeOf(isUnreachable: boolean, faults: number, isIncomplete: boolea
   if (isUnreachable) return exitCodes.unreachable;
   if (faults > 0) return exitCodes.findings;
   return isIncomplete ? exitCodes.timedOut : exitCodes.asWanted;
-}
-
-/** Checks whether a finding counts as a fault. A timeout counts only if it explains why something is not running. */
-export function isFault({ severity, code, explains }: Finding): boolean {
-  return severity === "fault" && (!isInconclusiveCode(code) || explains !== undefined);
 }
 
 function isUnreachableNode(observation: NodeObservation): boolean {

@@ -1,7 +1,7 @@
 // A healthy kubeadm node has no finding, with either release, also while the machine is busy.
 
 import { expect } from "chai";
-import { isFault } from "../../../src/runs/doctor/result";
+import { isFault } from "../../../src/core/inconclusive-codes";
 import { chooseCases } from "../../matrix";
 import { besideBusyLoops } from "./busy-loops";
 import { faultsOn, isNothing } from "./causes/doctor";
