@@ -44,9 +44,10 @@ export function findFileFaults(
     .flatMap((drift) => {
       const node = observedNode(observations, drift.node);
       const isDamaged = node !== undefined && describeDamage(node, drift.path) !== undefined;
-      const isNamed = causes
-        .filter(({ where, severity }) => severity === "fault" && where === drift.node)
-        .some(({ path, evidence = "" }) => path === drift.path || (isDamaged && mentionsFile(evidence, drift.path)));
+      const ownCauses = causes.filter(({ where, severity }) => severity === "fault" && where === drift.node);
+      const isNamed = ownCauses.some(
+        ({ path, evidence = "" }) => path === drift.path || (isDamaged && mentionsFile(evidence, drift.path)),
+      );
       if (isNamed) return [];
       const keys = drift.kind === "file-differs" ? drift.changes.slice(0, 5).map(({ path }) => path) : [];
       const isHarmful = drift.kind === "file-differs" && drift.changes.some(isMembershipChange);
@@ -54,7 +55,7 @@ export function findFileFaults(
       const hasPods = Object.keys(controlPlane.nodes[drift.node]?.staticPods ?? {}).length > 0;
       const nextStep = isMissingInput(drift)
         ? missingInputStep(drift, hasPods)
-        : nextStepFor(drift, isDamaged || isHarmful);
+        : nextStepFor(drift, isDamaged || isHarmful || ownCauses.length > 0);
       return [{ ...driftFinding(drift), cause, nextStep }];
     });
   const programs = brokenServerFaults(observations).filter(
@@ -73,9 +74,9 @@ function brokenServerFaults(observations: readonly NodeObservation[]): readonly 
   });
 }
 
-/** `capture --update` adopts no damage, and no looser mode. */
-function nextStepFor({ kind }: FileDrift, isDamaged: boolean): Advice {
+/** `capture --update` adopts no damage, no looser mode, and no change with which its reader fails. */
+function nextStepFor({ kind }: FileDrift, mayBeFault: boolean): Advice {
   if (kind === "file-pending") return advice`run ${quorate("up")}`;
-  if (isDamaged || kind === "file-attributes") return advice`run ${quorate("preview")} to see the repair plan`;
+  if (mayBeFault || kind === "file-attributes") return advice`run ${quorate("preview")} to see the repair plan`;
   return advice`run ${quorate("preview")} to see the difference and its repair; to keep the change, run ${quorate("capture", "--update")}`;
 }

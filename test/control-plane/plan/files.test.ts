@@ -5,6 +5,8 @@ import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { findFileFaults } from "../../../src/control-plane/doctor/file-findings";
 import { isForecast } from "../../../src/control-plane/step";
+import { adviceText } from "../../../src/core/advice";
+import { fault } from "../../../src/core/finding";
 import { observedFile } from "../../../src/nodes/files/readers";
 import { unknown } from "../../../src/nodes/observation";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
@@ -87,6 +89,16 @@ describe("planning declared files", function () {
     const cluster = new FileCluster(1).edit(config, "110", "120");
     const causes = findFileFaults(cluster.controlPlane, [observe(cluster)]).map(({ cause }) => cause);
     expect(causes).to.deep.equal([`${config} differs from the declaration at maxPods`]);
+  });
+
+  it("lets doctor offer to keep a change only on a node without a fault", () => {
+    const cluster = new FileCluster(1).edit(config, "110", "120");
+    const adviceWith = (where: string) => {
+      const crash = fault("pod-not-running", where, "etcd is not running", { about: "etcd" });
+      return adviceText(findFileFaults(cluster.controlPlane, [observe(cluster)], [crash])[0].nextStep);
+    };
+    expect(adviceWith("cp-1")).to.include("capture --update");
+    expect(adviceWith("cp-0")).to.equal("run `quorate preview` to see the repair plan");
   });
 
   it("refuses a path that belongs to something else [guard: declare-foreign-file]", () => {
