@@ -16,7 +16,7 @@ import { entryDigest } from "../../nodes/files/tree/checksums";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
 import { findIdleReader } from "../../nodes/plan/failing-readers";
 import { diffFiles, entryFor, isAlteredProgram, staleReaders, withoutWriters } from "../../nodes/plan/file-drift";
-import { entryPath, liveDigest } from "../plan/changes/applied-files";
+import { entryPath, isAsApplied } from "../plan/changes/applied-files";
 import { appliedFile, describeDamage, findUpgrades } from "../plan/changes/file-changes";
 import { apiServer, isWrittenByKubeadm, withVersions } from "../plan/changes/file-versions";
 import { isFormerFile } from "../plan/changes/former";
@@ -169,10 +169,7 @@ function changeObjection(update: NodeUpdate, drift: FileDrift, old: FileDeclarat
     text === undefined ? undefined : origin?.isAsCaptured(node.node, path, text);
   const isApplied = applied?.declared === entryDigest(old) || isFormerFile(applied, old);
   const isEdited = hasUnappliedEdit(update, entryPath(drift), old);
-  if (
-    (!isApplied && applied?.live === liveDigest(node, path)) ||
-    (isEdited && isCaptured(observedFile(node, path)?.text))
-  )
+  if ((!isApplied && isAsApplied(applied, node, path)) || (isEdited && isCaptured(observedFile(node, path)?.text)))
     return { kind: "edited", reason: "its declaration has an edit that is not applied yet" };
   const damage = describeDamage(node, path);
   if (damage !== undefined) return { kind: "faulty", reason: damage };

@@ -308,6 +308,21 @@ describe("the differences from the declaration", function () {
     ]);
   });
 
+  for (const [line, kind] of [
+    ["# a comment", "edit"],
+    ["force-new-cluster: false", "edit"],
+    ["force-new-cluster: true", "fault"],
+    ["readOnlyPort: 0", "working-change"],
+  ])
+    it(`classes an edited file that has gained "${line}" on the node: ${kind}`, async () => {
+      const site = await siteWithFiles();
+      site.inject(change(kubeletConfiguration, "maxPods", `${line}\nmaxPods`), restart("kubelet"));
+      const { files } = site.controlPlane.nodes[node];
+      const declared = files[kubeletConfiguration];
+      files[kubeletConfiguration] = { ...declared, content: declared.content.replace("110", "120") };
+      expect(kindsOf(site)).to.deep.equal([`${kubeletConfiguration} ${kind}`]);
+    });
+
   it("does not take an outdated checkout for an edit", async () => {
     const site = await siteWithFiles();
     const old = site.controlPlane;

@@ -1,14 +1,16 @@
 // Records the files that `up` last found as declared, as digests and with the versions of their readers.
 
 import { mapValues } from "../../../core/json";
+import { knownFields } from "../../../core/known-fields";
 import type { NodeDeclaration } from "../../../nodes/declaration";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
 import type { FileDrift } from "../../../nodes/files/drift";
+import { comparableSettings } from "../../../nodes/files/formats";
 import { isPattern } from "../../../nodes/files/patterns";
 import { observedFile } from "../../../nodes/files/readers";
 import { entryDigest } from "../../../nodes/files/tree/checksums";
-import { consentByTime, type LastApplied } from "../../../nodes/live-change";
+import { consentByTime, digestOf, type LastApplied } from "../../../nodes/live-change";
 import type { ObservedNode } from "../../../nodes/observation";
 import { diffFiles } from "../../../nodes/plan/file-drift";
 import type { ControlPlaneDeclaration } from "../../declaration";
@@ -23,9 +25,21 @@ type AppliedFiles = LastApplied[string];
 export const neverAppliedKey = "never applied";
 
 /** Identifies what is on the node. */
-export function liveDigest(node: ObservedNode, path: string): string {
+function liveDigest(node: ObservedNode, path: string): string {
   const sha256 = observedFile(node, path)?.sha256;
   return sha256 === undefined ? "missing" : `sha256:${sha256.slice(0, 16)}`;
+}
+
+function settingsDigest(node: ObservedNode, path: string): string | undefined {
+  const text = observedFile(node, path)?.text;
+  const settings = text === undefined ? undefined : comparableSettings(path, text);
+  return settings === undefined ? undefined : digestOf([JSON.stringify(settings)]);
+}
+
+/** Checks whether a file is as the last `up` left it. As for drift, comments and harmless membership settings do not count. */
+export function isAsApplied(record: AppliedFiles[string] | undefined, node: ObservedNode, path: string): boolean {
+  if (record?.live === liveDigest(node, path)) return true;
+  return record?.liveSettings !== undefined && record.liveSettings === settingsDigest(node, path);
 }
 
 /** Returns the `from` of an `allowRollback` entry. It is printed and committed, and a digest would confirm a guessed password. */
@@ -95,7 +109,9 @@ export function recordFiles(
     records[path] = withFormer(earlier, {
       declared: entryDigest(file),
       settings: fileSettings(file),
-      ...(!isPattern(path) && !hasOwnCredential && { live: liveDigest(node, path) }),
+      ...(!isPattern(path) &&
+        !hasOwnCredential &&
+        knownFields({ live: liveDigest(node, path), liveSettings: settingsDigest(node, path) })),
       ...attributes,
       liveWith: String(new URLSearchParams(live)),
       capturedWith: String(new URLSearchParams(file.versions)),

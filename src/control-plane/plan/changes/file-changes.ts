@@ -23,7 +23,7 @@ import { hasFailingReader } from "../../../nodes/plan/failing-readers";
 import { diffFiles, isAlteredProgram } from "../../../nodes/plan/file-drift";
 import { allKeyStates, keyStatesOf, mayOverwrite } from "../keys/states";
 import { IgnoredParts } from "../scope/ignored-parts";
-import { appliedVersions, entryPath, fileFacts, liveDigest } from "./applied-files";
+import { appliedVersions, entryPath, fileFacts, isAsApplied } from "./applied-files";
 import { isNewer, liveVersions, unknownVersion, unknownVersions } from "./file-versions";
 import type { Comparison } from "./live-changes";
 import { followsMembers } from "./member-references";
@@ -133,7 +133,7 @@ function refuseReversal(
       .filter((reader) => !damagedReaders.includes(reader))
       .map((reader) => `the version of ${reader} cannot be read`),
   ];
-  if (appliedFile(node, path, file, comparison)?.live === liveDigest(node, path)) return undefined;
+  if (isAsApplied(appliedFile(node, path, file, comparison), node, path)) return undefined;
   if (versions.length === 0 && !followsMembers(file, observedFile(node, path)?.text ?? "", comparison))
     return undefined;
   const isDamaged = describeDamage(node, path) !== undefined;

@@ -4,7 +4,7 @@ import { observedFile } from "../../../nodes/files/readers";
 import { entryDigest } from "../../../nodes/files/tree/checksums";
 import type { LastApplied } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
-import { liveDigest, neverAppliedKey } from "../changes/applied-files";
+import { isAsApplied, neverAppliedKey } from "../changes/applied-files";
 import { isPodEdited } from "../changes/applied-pods";
 import { attributesGoBack, isFormerFile } from "../changes/former";
 import { manifestPod } from "../changes/live-pod";
@@ -35,8 +35,7 @@ export function isEdit(difference: Difference, applied: LastApplied | undefined)
   }
   if (file === undefined || isFormerFile(entry, file)) return false;
   // Other programs write the rest of a hosts file.
-  const isUnchanged =
-    file.kind === "shared" || (entry.live ?? liveDigest(at.node, subject)) === liveDigest(at.node, subject);
+  const isUnchanged = file.kind === "shared" || entry.live === undefined || isAsApplied(entry, at.node, subject);
   return isUnchanged && entry.declared !== entryDigest(file);
 }
 

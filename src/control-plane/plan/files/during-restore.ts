@@ -6,7 +6,7 @@ import type { LastApplied } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { moveOf } from "../certificates/names";
-import { liveDigest } from "../changes/applied-files";
+import { isAsApplied } from "../changes/applied-files";
 import { type FileChange, type FileNode, isPod, isWorking, memberOf } from "./components";
 
 /** A change does not wait if the restore may need it. */
@@ -24,7 +24,7 @@ export function awaitsRestore(
     return member !== undefined && replaced.some((id) => id === clusterHeldBy(member));
   });
   if (hasOldData && atRisk.length > 0 && restart.every((reader) => atRisk.includes(reader))) return true;
-  const isEdit = lastApplied?.[at.node.node]?.[path]?.live === liveDigest(at.node, path);
+  const isEdit = isAsApplied(lastApplied?.[at.node.node]?.[path], at.node, path);
   const isNeeded =
     restart.length === 0 ||
     restart.some((reader) => (!isPod(at, reader) || reader === memberOf(at)) && !isWorking(at, reader)) ||

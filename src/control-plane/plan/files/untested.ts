@@ -13,7 +13,7 @@ import { observedFile, observedService, readerStart } from "../../../nodes/files
 import { digestOf, type LastApplied } from "../../../nodes/live-change";
 import { unreadFiles } from "../../../nodes/plan/file-drift";
 import type { Blocker } from "../../control-plane-plan";
-import { fileFacts, liveDigest } from "../changes/applied-files";
+import { fileFacts, isAsApplied } from "../changes/applied-files";
 import { declaredAt } from "./changes";
 import { type FileNode, runsPods, statusOf } from "./components";
 import { isHarmlessChange } from "./harmless-settings";
@@ -99,8 +99,8 @@ export function planTrials(
         triedOn,
       );
       for (const { at } of waiting) {
-        const lastSeen = lastApplied?.[nameOf(at)]?.[path]?.live ?? "missing";
-        held.push({ node: nameOf(at), path, blocker, mayBeDamaged: lastSeen !== liveDigest(at.node, path) });
+        const lastSeen = { live: "missing", ...lastApplied?.[nameOf(at)]?.[path] };
+        held.push({ node: nameOf(at), path, blocker, mayBeDamaged: !isAsApplied(lastSeen, at.node, path) });
       }
     }
     const stops = first !== undefined && isSelected(first.at) && waiting.length === further.length;
@@ -180,7 +180,7 @@ function changedAt({ node }: FileNode, path: string): number {
 
 /** The state may be lost or out of date. A file is then damaged if it changed after another node already had the declared one. */
 function isLaterDamage({ at, path }: Edit, nodes: readonly FileNode[], lastApplied: LastApplied | undefined): boolean {
-  if (lastApplied?.[nameOf(at)]?.[path]?.live === liveDigest(at.node, path)) return false;
+  if (isAsApplied(lastApplied?.[nameOf(at)]?.[path], at.node, path)) return false;
   if (nodes.some((node) => isAhead(node, path, lastApplied))) return false;
   return nodes.some(
     (peer) =>

@@ -53,6 +53,12 @@ export function parseFile(path: string, text: string): ParsedSettings | undefine
   return parseWith(parserFor(path, text), text);
 }
 
+/** Returns the settings of a file that can be drift, or undefined if it cannot be parsed. They are not masked. */
+export function comparableSettings(path: string, text: string): JsonValue | undefined {
+  const parsed = parseFile(path, text);
+  return parsed?.kind === "settings" ? comparable(parsed.value, {}) : undefined;
+}
+
 type Parser = (text: string) => ParsedSettings | undefined;
 
 function parserFor(path: string, text: string): Parser | undefined {
