@@ -186,7 +186,11 @@ function missingPods(
   const nextStep =
     "check whether the file was moved to the parent of the manifest directory, or restore it from a healthy node or a capture";
   return [...podsOf].flatMap(([node, own]) => {
-    const hasKubelet = Object.keys(controlPlane.nodes[node]?.services ?? {}).some(isKubelet);
+    // Discovery also watches a kubelet whose state it could not read, although the host may have none.
+    const hasKubelet = (valueIn(observedNode(observations, node)?.services) ?? []).some(
+      ({ name, state }) =>
+        isKubelet(name) && state !== "unknown" && controlPlane.nodes[node]?.services[name] !== undefined,
+    );
     if (own.length === loadBalancersOf(node).length)
       return !hasKubelet || !isControlPlaneRole(roles[node])
         ? []

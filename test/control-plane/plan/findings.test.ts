@@ -71,6 +71,14 @@ describe("findFaults", () => {
     expectKinds(faultsOn("cp-0", [scheduler], { containers }), ["observation-unknown"]);
   });
 
+  it("does not expect static pods from a kubelet that it could not observe, which may not exist", () => {
+    const slow = service("kubelet", { state: "unknown", detail: "systemctl timed out" });
+    for (const services of [seen([service("containerd"), slow]), { kind: "unknown", reason: "timed out" }]) {
+      const found = faultsOn("cp-0", [], { services, timedOut: ["services"] });
+      expect(found.map(({ kind }) => kind)).to.deep.equal(["observation-timeout"]);
+    }
+  });
+
   it("reports missing static pods only on a node with a declared kubelet", () => {
     const bare = observed("cp-0", []);
     expectKinds(findFaults(nodes, [bare]), ["no-manifests"]);
