@@ -168,6 +168,22 @@ describe("parseContainers", () => {
     expect(seen.containers[0]?.createdAtSeconds).to.be.greaterThan(1795255497);
   });
 
+  it("does not believe the kubelet that a container runs, once containerd shows that its process has ended", () => {
+    const running = { containerID: "containerd://b304", ready: true, state: { running: {} } };
+    const stateWith = (fields: object) => {
+      const stdout = lines(
+        `kubelet-api ${base64(kubeletPods(running))}`,
+        "containerd",
+        `container b304 ${base64(JSON.stringify(ctrInfo()))}`,
+        `state b304 no ${base64(JSON.stringify(status(fields)))}`,
+      );
+      return parseContainers(stdout, declared).containers.map(({ state }) => state);
+    };
+    expect(stateWith({ StartedAt: 1795255490e9, FinishedAt: 1795255497e9 })).to.deep.equal(["exited"]);
+    expect(stateWith({ StartedAt: 1795255490e9, Pid: 7 })).to.deep.equal(["unknown"]);
+    expect(stateWith({}), "not started according to containerd").to.deep.equal(["running"]);
+  });
+
   it("reports the last exit of a container in back-off, not the back-off message", () => {
     const waiting = {
       state: { waiting: { reason: "CrashLoopBackOff", message: "back-off 10s restarting failed container" } },

@@ -181,6 +181,9 @@ function isPrevious({ podUid, name, attempt }: RuntimeContainer, listed: readonl
 function fromKubelet(container: KubeletContainer, runtime: readonly RuntimeContainer[], sources: ContainerSources) {
   const { id, podUid: _uid, ...facts } = container;
   const known = runtime.find((candidate) => candidate.id === id && id !== "");
+  // The kubelet reports a container as running for seconds after its process has ended.
+  if (facts.state === "running" && known?.startedAtSeconds !== undefined && known.state !== "running")
+    return fromRuntime(known, sources);
   const fallbackMessage =
     facts.state === "running"
       ? undefined
