@@ -1,5 +1,5 @@
 // Renders findings, blockers and errors. Defines their parts, order and labels, and the plain-text layouts. The terminal
-// (reports/text/result-text.ts) and HTML (reports/text/html/parts.ts) renderers lay out the same parts.
+// (reports/text/finding-list.ts) and HTML (reports/text/html/parts.ts) renderers lay out the same parts.
 
 import { type Advice, adviceText } from "./advice";
 import type { Blocker } from "./blocker";

@@ -8,8 +8,8 @@ import {
   findingSentence,
   renderBlocker,
 } from "../../src/core/finding-text";
+import { renderFindings } from "../../src/reports/text/finding-list";
 import { actionOfParts } from "../../src/reports/text/html/parts";
-import { renderFindings } from "../../src/reports/text/result-text";
 import { expectWording } from "../wording";
 
 const finding = {

@@ -3,7 +3,7 @@
 import type { ConvergeEvent } from "../../control-plane/converge/round";
 import { renderStepLine, renderWaitLine } from "../../control-plane/text/plan-text";
 import type { StoredFinding } from "../../core/finding";
-import { renderFindings } from "../../reports/text/result-text";
+import { renderFindings } from "../../reports/text/finding-list";
 import type { ResourceContext } from "../resource";
 
 /** Logs the notes as one message. A note that applies to several nodes is listed once. */

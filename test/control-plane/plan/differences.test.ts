@@ -7,7 +7,7 @@ import { plannedSteps } from "../../../src/control-plane/plan/report/planned-ste
 import { findingsOf } from "../../../src/control-plane/text/findings";
 import { mapStrings } from "../../../src/core/json";
 import { fileAt } from "../../../src/nodes/world/disk";
-import { renderFindings } from "../../../src/reports/text/result-text";
+import { renderFindings } from "../../../src/reports/text/finding-list";
 import { recordedState } from "../../../src/runs/state/etcd-history";
 import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
 import { declareKubeadmFiles, kubeadmPaths, withKubeadmFiles } from "../../../src/simulator/kubeadm-files";
