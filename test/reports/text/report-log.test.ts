@@ -65,6 +65,18 @@ describe("the log of a report", () => {
 });
 
 describe("the timeline", () => {
+  it("leaves room for each time on its axis, whichever second the run starts at", () => {
+    for (let second = 10; second < 40; second += 1) {
+      const report = { ...outage(), startsAt: `12:00:${second}` };
+      for (const { svg, size } of drawTimeline(report, logOf(report), "it")) {
+        const places = [...svg.matchAll(/<text[^>]*translate\(([\d.]+)[^>]*>\d\d:\d\d/g)].map(([, x]) => Number(x));
+        expect(places.length, size).to.be.above(1);
+        const gaps = places.slice(1).map((x, index) => x - places[index]);
+        expect(Math.min(...gaps), `${size}, from ${report.startsAt}`).to.be.above(60);
+      }
+    }
+  });
+
   it("starts at the first event, uses the same clock as the log, and labels its markers", () => {
     const log = logOf(outage());
     const drawings = drawTimeline(outage(), log, "it");

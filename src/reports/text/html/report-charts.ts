@@ -20,6 +20,8 @@ const sizes = [
 const rowUnits = 26;
 const topUnits = 28;
 const rightUnits = 40;
+/** The width of a time such as 12:00:00 in a wide font, with a gap. */
+const timeUnits = 64;
 const text = { color: "var(--ink)", fontFamily: "inherit", fontSize: 12 };
 const line = { lineStyle: { color: "var(--line)" } };
 
@@ -55,7 +57,7 @@ function draw(
   const plotUnits = width - labels - rightUnits;
   const height = topUnits + report.lanes.length * rowUnits + 28;
   const chart = echarts.init(null, null, { renderer: "svg", ssr: true, width, height });
-  const ticks = ticksBetween(from, to, (tickUnits / plotUnits) * (to - from), report.startsAt);
+  const ticks = ticksBetween(from, to, (to - from) / plotUnits, tickUnits, report.startsAt);
   const flags = flagsOf(marks, (seconds) => ((seconds - from) / (to - from)) * plotUnits, width - labels);
   try {
     chart.setOption({
@@ -224,12 +226,19 @@ function shorten(name: string, lettersMax: number): string {
 
 const intervals = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 43_200, 86_400];
 
-/** Returns the axis ticks: `from`, followed by round clock times. `apart` is the desired distance between ticks, in seconds. */
-function ticksBetween(from: number, to: number, apart: number, startsAt: string | undefined): readonly number[] {
+/** Returns the axis ticks: `from`, followed by round clock times. `tickUnits` is the least distance between those. */
+function ticksBetween(
+  from: number,
+  to: number,
+  secondsPerUnit: number,
+  tickUnits: number,
+  startsAt: string | undefined,
+): readonly number[] {
+  const apart = tickUnits * secondsPerUnit;
   const interval = intervals.find((seconds) => seconds >= apart) ?? Math.ceil(apart / 86_400) * 86_400;
   const [hours = 0, minutes = 0, seconds = 0] = (startsAt ?? "0").split(":").map(Number);
   const clock = hours * 3600 + minutes * 60 + seconds;
-  const first = Math.ceil((clock + from + apart * 0.6) / interval) * interval - clock;
+  const first = Math.ceil((clock + from + timeUnits * secondsPerUnit) / interval) * interval - clock;
   const ticks = [from];
   for (let tick = first; tick <= to; tick += interval) ticks.push(tick);
   return ticks;
