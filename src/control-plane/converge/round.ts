@@ -148,10 +148,12 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
     refused.add(stepKey(step));
   };
   const { seen: last, plan } = await repair({
-    observe: () =>
-      diagnostics.observe(() =>
+    observe: () => {
+      settling.noteObservation();
+      return diagnostics.observe(() =>
         freshness.observe((sections) => observeAll(withRetiredNodes(controlPlane), { observe }, { sections })),
-      ),
+      );
+    },
     plan: async (seen: readonly NodeObservation[]) => {
       const made = await planWithApiChecks(
         seen,

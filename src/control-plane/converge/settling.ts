@@ -12,6 +12,7 @@ const blockerKey = ({ reason, where }: Blocker) => `${reason} ${where}`;
 
 export class Settling {
   private last: { readonly step: string; readonly blockers: readonly string[]; readonly atMs: number } | undefined;
+  private observedAtMs = 0;
 
   /** `settleMs` is how long a step may take to show its effect. */
   constructor(
@@ -26,10 +27,15 @@ export class Settling {
     if (isServiceStart && this.settleMs > 0) await this.clock.sleep(serviceStartMs);
   }
 
-  /** Checks whether the last step has just ended, and the plan either repeats it or has a new blocker. */
+  /** Call this when an observation starts. On a slow node, it may end long after it has read the old state. */
+  noteObservation(): void {
+    this.observedAtMs = this.clock.nowMs();
+  }
+
+  /** Checks whether the nodes were observed right after the last step, and the plan either repeats it or has a new blocker. */
   isTooEarly({ steps, blockers }: Plan): boolean {
     const { last } = this;
-    if (last === undefined || this.clock.nowMs() - last.atMs >= this.settleMs) return false;
+    if (last === undefined || this.observedAtMs - last.atMs >= this.settleMs) return false;
     const isRepeated = steps.some((step) => stepKey(step) === last.step && !isForecast(step));
     return isRepeated || blockers.some((blocker) => !last.blockers.includes(blockerKey(blocker)));
   }

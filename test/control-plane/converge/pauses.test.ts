@@ -20,12 +20,14 @@ interface Script {
   readonly distort?: (observation: NodeObservation, atMs: number, before: NodeObservation) => NodeObservation;
   /** True if every watch returns at once, as it does for a flapping node. */
   readonly isFlapping?: boolean;
+  /** How long cp-2 takes to return an observation, once it has been started. */
+  readonly probeMs?: number;
   /** The outcomes of the first attempts to run a step. */
   readonly refusals?: readonly StepOutcome[];
 }
 
-/** Starts the stopped member cp-2. Steps and observations take no time. */
-async function startMember({ respondsAtMs = 0, distort, isFlapping = false, refusals = [] }: Script) {
+/** Starts the stopped member cp-2. Steps take no time. */
+async function startMember({ respondsAtMs = 0, distort, isFlapping = false, probeMs = 0, refusals = [] }: Script) {
   const fault: EtcdFault = { kind: "etcd-stopped", node: "cp-2" };
   const topology = { kind: "etcd", runner: "systemd", version: "3.5.21", members: 3 };
   const scenario = { version: 1, name: "pauses", title: "pauses", topology, faults: [{ at: "0s", fault }] };
@@ -41,10 +43,9 @@ async function startMember({ respondsAtMs = 0, distort, isFlapping = false, refu
     observe: async (node, wish) => {
       const observation = await simulated.observe(node, wish);
       if (node !== "cp-2" || holder.read() === world) return observation;
-      return (
-        distort?.(observation, clock.nowMs(), before) ??
-        (clock.nowMs() < respondsAtMs ? starting(observation) : observation)
-      );
+      const atMs = clock.nowMs();
+      if (probeMs > 0) await clock.sleep(probeMs);
+      return distort?.(observation, atMs, before) ?? (atMs < respondsAtMs ? starting(observation) : observation);
     },
     apply: async (step) => left.shift() ?? simulated.apply(step),
     watch: async (node, request) => {
@@ -118,6 +119,12 @@ describe("the pauses of a repair", () => {
       });
       expect([isSettled(plan), applied.length, ms <= 200]).to.deep.equal([true, 1, true]);
     });
+
+  it("let a step take effect if a slow node read its old state right after it", async () => {
+    const distort = (now, atMs, before) => (atMs < 100 ? before : now);
+    const { plan, applied, failures } = await startMember({ distort, probeMs: 8000 });
+    expect([isSettled(plan), applied.length, failures]).to.deep.equal([true, 1, []]);
+  });
 
   for (const refusal of [changed, { kind: "locked", message: "another operator" } as const])
     it(`are left out after a step is first refused as ${refusal.kind}`, async () => {
