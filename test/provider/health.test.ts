@@ -95,6 +95,41 @@ describe("the health of a control plane under Pulumi", () => {
     expect(reasons.join()).to.contain("not reverting").and.to.contain("(clock-off)");
   });
 
+  describe("when only the diagnostics of a node time out", () => {
+    const adoptSlow = async (program: object, neededSeconds: number) => {
+      const tried = new Set<number>();
+      cluster = await openCluster(program, undefined, (seen, wish) => {
+        if (seen.node !== "cp-2" || wish?.withClues !== true) return seen;
+        tried.add(wish.timeoutSeconds);
+        return wish.timeoutSeconds >= neededSeconds ? seen : { ...seen, clues: {}, timedOut: ["clues-network"] };
+      });
+      return { ...cluster, tried };
+    };
+
+    for (const [name, program] of Object.entries(declared)) {
+      it(`is in sync once a retry succeeds, in a program ${name}`, async () => {
+        const { pulumi, tried } = await adoptSlow(program, 20);
+        expect(await pulumi.up()).to.deep.equal([]);
+        expect([...tried]).to.deep.equal([10, 20]);
+      });
+
+      it(`is not in sync if every retry times out, in a program ${name} [guard: all-clear-after-timeout]`, async () => {
+        const { pulumi, tried } = await adoptSlow(program, 41);
+        const reasons = await pulumi.up();
+        expect(reasons).to.have.length(1);
+        expect(reasons[0]).to.contain("cp-2 timed out").and.to.contain("probeTimeoutSeconds");
+        expect([...tried]).to.deep.equal([10, 20, 40]);
+        expect((await pulumi.refresh()).paths).to.deep.equal(["problems"]);
+      });
+    }
+
+    it("does not wait for a node that is ignored", async () => {
+      const { pulumi, tried } = await adoptSlow({ ...bare, ignoreChanges: ['nodes["cp-2"]'] }, 41);
+      expect(await pulumi.up()).to.deep.equal([]);
+      expect([...tried]).to.deep.equal([10]);
+    });
+  });
+
   it("reports the fault of an undeclared scheduler, unless its node is ignored", async () => {
     const nodes = mapValues(bare.nodes, (node) => ({ ...node, staticPods: {} }));
     const { pulumi, inject } = await adopt({ ...bare, nodes });

@@ -89,13 +89,14 @@ export class PulumiCalls {
   }
 }
 
-/** Opens three simulated kubeadm nodes under a hand-written program. */
-export async function openCluster(program: object, masters = new Masters()) {
+/** Opens three simulated kubeadm nodes under a hand-written program. `distort` may change what a probe returns. */
+export async function openCluster(program: object, masters = new Masters(), distort = (seen, _wish) => seen) {
   const world = memoryWorld(kubeadmWorld(3));
-  const openNodes = async (controlPlane) => ({
-    nodes: simulatedNodes(world, { controlPlane }),
-    clock: simulatedClock(world),
-  });
+  const openNodes = async (controlPlane) => {
+    const nodes = simulatedNodes(world, { controlPlane });
+    const observe = async (node, wish) => distort(await nodes.observe(node, wish), wish);
+    return { nodes: { ...nodes, observe }, clock: simulatedClock(world) };
+  };
   const provider = await openProviderOf([masters.controlPlane(controlPlaneResource(openNodes))], undefined, true);
   await provider.send("configure", new wire.ConfigureRequest());
   const inject = (...faults: readonly Fault[]) =>

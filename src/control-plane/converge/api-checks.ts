@@ -75,13 +75,17 @@ export async function planWithApiChecks(
 }
 
 /** Returns an access that repeats no API check that was just made for the plan. */
-export function reusingApiChecks(nodes: ApiAccess, { checked = [] }: Plan): ApiAccess {
+export function reusingApiChecks(
+  nodes: ApiAccess,
+  { checked = [] }: Plan,
+  timeoutFor: (node: string) => number,
+): ApiAccess {
   return {
-    checkApi: async (node, request, timeoutSeconds) => {
+    checkApi: async (node, request) => {
       const { api, timedOut } = observedNode(checked, node) ?? {};
       if (api?.kind === "seen" && request.withWorkers !== true)
         return { api, isTimedOut: timedOut?.includes("api") === true };
-      return nodes.checkApi?.(node, request, timeoutSeconds);
+      return nodes.checkApi?.(node, request, timeoutFor(node));
     },
   };
 }

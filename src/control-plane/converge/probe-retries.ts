@@ -52,7 +52,7 @@ export class ProbeRetries {
   }
 
   /** Doubles the timeout of each node that timed out. Returns undefined if no node has a retry left. */
-  escalate(plan: Plan): Retry | undefined {
+  escalate(plan: Pick<Plan, "blockers">): Retry | undefined {
     const slow = new Set(timeoutsOf(plan).map(({ where }) => where));
     for (const node of this.exhausted) if (!slow.has(node)) this.exhausted.delete(node);
     const retried: string[] = [];
@@ -86,6 +86,6 @@ export class ProbeRetries {
   }
 }
 
-function timeoutsOf({ blockers }: Plan): readonly Blocker[] {
+function timeoutsOf({ blockers }: Pick<Plan, "blockers">): readonly Blocker[] {
   return blockers.filter(({ reason }) => isTimeoutCode(reason));
 }

@@ -10,12 +10,13 @@ import { isKubelet } from "../../nodes/declaration";
 import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { controlPlaneComponents } from "../../nodes/pod";
 import { slowCrashKind } from "../../nodes/previous-crash";
-import { type Drift, differenceOf, type Plan } from "../control-plane-plan";
+import { type Blocker, type Drift, differenceOf, type Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { notAMember, unlistedNodes } from "../discover/left-out";
 import { rolesOf } from "../discover/roles";
 import { diagnoseNodes, withPlanAdvice } from "../doctor/diagnose";
 import { findFileFaults } from "../doctor/file-findings";
+import { blockerFinding } from "../doctor/findings";
 import { podsOn } from "../doctor/live-plan";
 import type { DeclaredPodNames } from "../inputs/live-inputs";
 import { withoutHash } from "../node-access";
@@ -39,21 +40,34 @@ const coreComponents = ["host", "runtime", "kubelet", "etcd", "quorum", "api", .
 /** These say that Quorate may not or cannot query an etcd, and not that it is broken. */
 const unobservedCodes = ["etcd-access-denied", "etcd-authentication-on", "etcd-tool-failure", "observation-unknown"];
 
+export interface UnplannedFaults {
+  readonly findings: readonly Finding[];
+  /** One blocker for each node that timed out. Such a node may have a fault that was not seen. */
+  readonly blockers: readonly Blocker[];
+}
+
 /**
  * Returns the faults that `doctor` finds although the plan shows none. No step repairs them. The fault of an undeclared add-on is only a
- * note: another resource may declare it, and be waiting for this one. So are an undeclared etcd that cannot be queried, and a
- * timeout, because the plan's own checks have passed.
+ * note: another resource may declare it, and be waiting for this one. So is an undeclared etcd that cannot be queried.
  */
-export async function findUnplannedFaults(last: LastPlan, observe: ObserveNodes): Promise<readonly Finding[]> {
-  if (!isDue(last)) return [];
+export async function findUnplannedFaults(last: LastPlan, observe: ObserveNodes): Promise<UnplannedFaults> {
+  if (!isDue(last)) return { findings: [], blockers: [] };
   const isAddOn = ({ where, about = "host" }: Finding): boolean =>
     !coreComponents.includes(about) && last.podNames[where]?.includes(about) !== true;
-  const isUnobserved = ({ code = "" }: Finding): boolean =>
-    isTimeoutCode(code) || (last.controlPlane.etcd === undefined && unobservedCodes.includes(code));
-  return (await examine(last, observe))
-    .filter(({ kind, severity, code }) => kind === slowCrashKind || (severity === "fault" && code !== pendingCode))
-    .filter((finding) => !isIntended(finding, last))
-    .map((finding) => (isAddOn(finding) || isUnobserved(finding) ? { ...finding, severity: "note" } : finding));
+  const isUnobserved = (code = ""): boolean => last.controlPlane.etcd === undefined && unobservedCodes.includes(code);
+  const { examined, livePlan } = await examine(last, observe);
+  return {
+    findings: examined
+      .filter(({ kind, severity, code }) => kind === slowCrashKind || (severity === "fault" && code !== pendingCode))
+      .filter((finding) => !isIntended(finding, last))
+      .map((finding) => (isAddOn(finding) || isUnobserved(finding.code) ? { ...finding, severity: "note" } : finding)),
+    blockers: timeoutBlockers(livePlan, last),
+  };
+}
+
+// guard: all-clear-after-timeout
+function timeoutBlockers({ blockers }: Plan, last: LastPlan): readonly Blocker[] {
+  return blockers.filter((blocker) => isTimeoutCode(blocker.reason) && !isIntended(blockerFinding(blocker), last));
 }
 
 /** A plan that only keeps working changes shows no fault either. */
@@ -69,10 +83,7 @@ function isDue({ controlPlane, observations, plan }: LastPlan): boolean {
   return controlPlane.etcd !== undefined || nodes.some(isOfControlPlane);
 }
 
-async function examine(
-  { controlPlane: declared, history }: LastPlan,
-  observe: ObserveNodes,
-): Promise<readonly Finding[]> {
+async function examine({ controlPlane: declared, history }: LastPlan, observe: ObserveNodes) {
   const { watched, observed, declarable } = await observeWithDiagnostics(declared, observe);
   const observations = observed.map((node) => (node.kind === "observed" ? withCurrentLogs(node) : node));
   // The plan has judged the declared files and certificates, a restore and the retired members.
@@ -88,7 +99,7 @@ async function examine(
   const files = findFileFaults(live, observations, findings).filter(({ kind }) => kind !== "file-pending");
   const unlisted =
     declarable === undefined ? [] : unlistedNodes({ controlPlane: watched, observations }).map(notAMember);
-  return withPlanAdvice([...findings, ...unlisted, ...files], observations, livePlan);
+  return { examined: withPlanAdvice([...findings, ...unlisted, ...files], observations, livePlan), livePlan };
 }
 
 async function observeWithDiagnostics(declared: ControlPlaneDeclaration, observe: ObserveNodes) {

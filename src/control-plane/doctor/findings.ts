@@ -78,7 +78,7 @@ export function findFaults(
   return reported.sort((a, b) => (a.where < b.where ? -1 : a.where > b.where ? 1 : 0));
 }
 
-function blockerFinding(blocker: Blocker): Finding {
+export function blockerFinding(blocker: Blocker): Finding {
   const { reason, where, message, cause = message, nextStep, nextActions } = blocker;
   if (reason === shellDeniedCode) return note(reason, where, cause, { about: "etcd", code: reason, nextStep });
   const code = isInconclusiveCode(reason) ? reason : undefined;

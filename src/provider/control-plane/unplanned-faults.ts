@@ -1,8 +1,16 @@
 // Checks what the declaration of a whole control plane does not cover.
 
+import { systemClock } from "../../adapters/system-clock";
 import { reusingApiChecks } from "../../control-plane/converge/api-checks";
+import type { ObserveNodes } from "../../control-plane/converge/discover";
+import { ProbeRetries } from "../../control-plane/converge/probe-retries";
 import { observeAll } from "../../control-plane/converge/round";
-import { findUnplannedFaults, type LastPlan } from "../../control-plane/converge/unplanned-faults";
+import {
+  findUnplannedFaults,
+  type LastPlan,
+  type UnplannedFaults,
+} from "../../control-plane/converge/unplanned-faults";
+import { probeTimeoutOf } from "../../control-plane/declaration";
 import { allWorded } from "../../core/advice";
 import type { Finding } from "../../core/finding";
 import { type OpenNodes, withNodes } from "../../runs/open/nodes";
@@ -22,18 +30,36 @@ export async function checkBeyondPlan(
 ) {
   if (part.declares !== undefined) return { faults: [], otherCauses: causes, plan: last.plan, told: {} };
   const isSkipped = context.isInterim === true || context.isCancelled();
-  let found: readonly Finding[] = [];
-  if (!isSkipped)
-    found = await findUnplannedFaults(last, (asked, wish) =>
-      withNodes(openNodes, asked, context, ({ nodes }) =>
-        observeAll(asked, { ...nodes, ...reusingApiChecks(nodes, last.plan) }, wish, last.observations),
-      ),
-    );
-  const worded = allWorded(found, context.audience);
+  const found = isSkipped ? { findings: [], blockers: [] } : await examine(openNodes, last, context);
+  const worded = allWorded(found.findings, context.audience);
   const notes = [...last.plan.notes, ...worded.filter(({ severity }) => severity === "note")];
+  const blockers = [...last.plan.blockers, ...allWorded(found.blockers, context.audience)];
   const faults = worded.filter(({ severity }) => severity === "fault");
   const isHealthy = !isSkipped && faults.length === 0;
   const isNew = ({ kind, where }: Finding) => !faults.some((fault) => fault.kind === kind && fault.where === where);
   const otherCauses = causes.filter(isNew);
-  return { faults, otherCauses, ...noteUnprotected({ ...last.plan, notes }, last.controlPlane, context, isHealthy) };
+  return {
+    faults,
+    otherCauses,
+    ...noteUnprotected({ ...last.plan, notes, blockers }, last.controlPlane, context, isHealthy),
+  };
+}
+
+/** Retries a node that times out, as the repair loop does. */
+async function examine(openNodes: OpenNodes, last: LastPlan, context: ResourceContext): Promise<UnplannedFaults> {
+  const retries = new ProbeRetries(probeTimeoutOf(last.controlPlane), systemClock());
+  const observe: ObserveNodes = (asked, wish) =>
+    withNodes(openNodes, asked, context, ({ nodes }) => {
+      const patient: Parameters<typeof observeAll>[1] = {
+        observe: (node, options) => nodes.observe(node, { ...options, timeoutSeconds: retries.timeoutFor(node) }),
+        ...reusingApiChecks(nodes, last.plan, (node) => retries.timeoutFor(node)),
+      };
+      return observeAll(asked, patient, wish, last.observations);
+    });
+  for (;;) {
+    const found = await findUnplannedFaults(last, observe);
+    const retry = context.isCancelled() ? undefined : retries.escalate(found);
+    if (retry === undefined) return found;
+    await context.status(retry.message);
+  }
 }
