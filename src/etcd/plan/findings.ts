@@ -121,14 +121,14 @@ function certificateNotes(planning: Planning): readonly Finding[] {
     const path = etcd.certificates.find(({ role }) => role === "peer" || role === "server")?.path ?? "";
     const command = runnerOf(planning).renewalCommand ?? `openssl x509 -noout -dates -in ${path}`;
     const kind = expired.length > 0 ? "etcd-certificate-expired" : "etcd-certificate-expiring";
-    return [note(kind, node, `etcd on ${node} ${problem}: ${found.join("; ")}`, { nextStep: command })];
+    return [note(kind, node, `etcd ${problem}: ${found.join("; ")}`, { nextStep: command })];
   });
 }
 
 function definitionNotes(planning: Planning): readonly Finding[] {
   const forcing = planning.settings.filter(({ node }) => etcdOf(planning, node)?.definition.isForcingNewCluster);
   return forcing.map(({ node }) => {
-    const text = `etcd on ${node} is configured with --force-new-cluster: its next start would remove all other members`;
+    const text = "etcd is configured with --force-new-cluster: its next start would remove all other members";
     const nextStep = advice`remove that setting before etcd restarts; ${quorate("up")} removes it from a declared file or manifest`;
     return note(forcesNewClusterKind, node, text, { nextStep });
   });
