@@ -7,12 +7,33 @@ import { compareSettings } from "../../src/backup/plan/restore-settings";
 import { locate } from "../../src/cli/context";
 import { adoptSettings, differenceLines } from "../../src/cli/restore/settings";
 import { findStack } from "../../src/engine/stack";
+import { comparableSettings } from "../../src/nodes/files/formats";
+import { entryDigest } from "../../src/nodes/files/tree/checksums";
+import { digestOf } from "../../src/nodes/live-change";
 import type { RestoreSession } from "../../src/runs/restore/session";
 import { declaredControlPlanes } from "../../src/stack/declared-control-planes";
 import { expectExit } from "../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
 import { expectRejection, expectWording } from "../wording";
 import { TestContext } from "./test-context";
+
+describe("a file that the owner edited after the last up", () => {
+  const name = "/var/lib/kubelet/config.yaml";
+  const entry = (content) => ({ kind: "configuration", content, services: ["kubelet"] });
+  const liveSettings = digestOf([JSON.stringify(comparableSettings(name, "maxPods: 110\n"))]);
+  const differencesFrom = (text) =>
+    compareSettings({
+      declared: { staticPods: {}, files: { [name]: entry("maxPods: 50\n") } },
+      manifestDirectory: "/etc/kubernetes/manifests",
+      backup: new Map([[name, Buffer.from(text)]]),
+      applied: { [name]: { declared: entryDigest(entry("maxPods: 110\n")), live: "sha256:0", liveSettings } },
+    });
+
+  it("differs from a backup only if that has other settings than that up applied", () => {
+    expect(differencesFrom("# a later comment\nmaxPods: 110\n")).to.deep.equal([]);
+    expect(differencesFrom("maxPods: 200\n").map((one) => one.name)).to.deep.equal([name]);
+  });
+});
 
 describe("a backup with other settings", function () {
   this.timeout(300_000);

@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { type NodeIdentity, replaceWord } from "../../certificates/plan/missing";
 import { valuesOfPods } from "../../control-plane/capture/pods";
+import { isAppliedContent } from "../../control-plane/plan/changes/applied-files";
 import { guardedSettingsOf } from "../../control-plane/plan/changes/last-applied";
 import { type JsonObject, mapStrings } from "../../core/json";
 import type { PropertyChange } from "../../core/property-diff";
@@ -128,8 +129,9 @@ function compareConfiguration(input: SettingsInput): readonly SettingDifference[
     const { absent: _absent, versions: _versions, ...rest } = file;
     const entry = { ...rest, content: renamed(bytes.toString(), renames) };
     const record = applied?.[path];
-    const digest = `sha256:${createHash("sha256").update(bytes).digest("hex").slice(0, 16)}`;
-    if (record?.live === digest && record.declared !== entryDigest(file)) return [];
+    const content = { sha256: createHash("sha256").update(bytes).digest("hex"), text: bytes.toString() };
+    // The declaration was edited after the last `up`, and the backup has what that `up` applied.
+    if (isAppliedContent(record, content, path) && record?.declared !== entryDigest(file)) return [];
     if (file.content === undefined) return [{ kind: "file", name: path, entry, changes: [] }];
     const current = live?.get(path);
     if (current !== undefined && isNewer?.(path) === true && !contradicts(declared, path, current)) return [];

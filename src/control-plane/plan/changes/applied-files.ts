@@ -24,22 +24,26 @@ type AppliedFiles = LastApplied[string];
 /** The entry that lists the files which have differed at every `up` so far. */
 export const neverAppliedKey = "never applied";
 
-/** Identifies what is on the node. */
-function liveDigest(node: ObservedNode, path: string): string {
-  const sha256 = observedFile(node, path)?.sha256;
-  return sha256 === undefined ? "missing" : `sha256:${sha256.slice(0, 16)}`;
+/** A file on a node or in a backup. Undefined if it is missing. */
+type FileContent = { readonly sha256?: string | undefined; readonly text?: string | undefined } | undefined;
+
+function contentDigest(file: FileContent): string {
+  return file?.sha256 === undefined ? "missing" : `sha256:${file.sha256.slice(0, 16)}`;
 }
 
-function settingsDigest(node: ObservedNode, path: string): string | undefined {
-  const text = observedFile(node, path)?.text;
-  const settings = text === undefined ? undefined : comparableSettings(path, text);
+function settingsDigest(file: FileContent, path: string): string | undefined {
+  const settings = file?.text === undefined ? undefined : comparableSettings(path, file.text);
   return settings === undefined ? undefined : digestOf([JSON.stringify(settings)]);
 }
 
 /** Checks whether a file is as the last `up` left it. As for drift, comments and harmless membership settings do not count. */
+export function isAppliedContent(record: AppliedFiles[string] | undefined, file: FileContent, path: string): boolean {
+  if (record?.live === contentDigest(file)) return true;
+  return record?.liveSettings !== undefined && record.liveSettings === settingsDigest(file, path);
+}
+
 export function isAsApplied(record: AppliedFiles[string] | undefined, node: ObservedNode, path: string): boolean {
-  if (record?.live === liveDigest(node, path)) return true;
-  return record?.liveSettings !== undefined && record.liveSettings === settingsDigest(node, path);
+  return isAppliedContent(record, observedFile(node, path), path);
 }
 
 /** Returns the `from` of an `allowRollback` entry. It is printed and committed, and a digest would confirm a guessed password. */
@@ -47,7 +51,7 @@ function consentValue(node: ObservedNode, path: string, file: FileDeclaration): 
   const { text, sha256, changedAtSeconds } = observedFile(node, path) ?? {};
   const texts = [text, "content" in file ? file.content : undefined];
   const isSecret = text === undefined || texts.some((own = "") => mayHoldCredential(path, own));
-  return isSecret && sha256 !== undefined ? consentByTime(changedAtSeconds) : liveDigest(node, path);
+  return isSecret && sha256 !== undefined ? consentByTime(changedAtSeconds) : contentDigest({ sha256 });
 }
 
 /** Returns the facts that identify the live file in a risk. */
@@ -111,7 +115,10 @@ export function recordFiles(
       settings: fileSettings(file),
       ...(!isPattern(path) &&
         !hasOwnCredential &&
-        knownFields({ live: liveDigest(node, path), liveSettings: settingsDigest(node, path) })),
+        knownFields({
+          live: contentDigest(observedFile(node, path)),
+          liveSettings: settingsDigest(observedFile(node, path), path),
+        })),
       ...attributes,
       liveWith: String(new URLSearchParams(live)),
       capturedWith: String(new URLSearchParams(file.versions)),
