@@ -154,9 +154,12 @@ export function missingStackError(found: FoundStack): RecoveryError {
   });
 }
 
-/** Returns the hint for a stack that was not found. The hint starts with the name of a similar stack, if there is one. */
+/** Returns the hint for a stack that was not found. It starts with a similar stack, or else with all of them. */
 export function withSimilarStack({ backend, project, name }: FoundStack, hint: Advice): Advice {
-  const suggestion = didYouMean(name, listStacks(backend, project.name));
+  const stacks = listStacks(backend, project.name);
+  const any =
+    stacks.length === 0 ? undefined : `did you mean ${stacks.length === 1 ? "" : "one of "}${stacks.join(", ")}?`;
+  const suggestion = didYouMean(name, stacks) ?? any;
   return suggestion === undefined ? hint : advice`${suggestion} If not, ${hint}`;
 }
 

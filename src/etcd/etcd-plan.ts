@@ -22,7 +22,8 @@ export type EtcdDrift =
       readonly detail: string;
     }
   | { readonly kind: "etcd-stray-member"; readonly node: string; readonly member: string; readonly detail: string }
-  | { readonly kind: "etcd-retired-member"; readonly node: string; readonly detail: string }
+  /** `mayServe`: the machine is no member any more, but its etcd or its API server can still accept writes. */
+  | { readonly kind: "etcd-retired-member"; readonly node: string; readonly detail: string; readonly mayServe?: true }
   | { readonly kind: "etcd-peer-url"; readonly node: string; readonly observed: string; readonly desired: string }
   | { readonly kind: "etcd-alarm"; readonly node: string; readonly alarm: string }
   | { readonly kind: "etcd-paused"; readonly node: string; readonly detail: string };

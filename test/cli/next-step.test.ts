@@ -58,6 +58,16 @@ describe("the next step of a stack", function () {
     for (const found of [next, results[0].findings[0]]) expect(found).to.deep.include({ code, nextStep, nextActions });
   });
 
+  it("is a longer timeout than the one that was given", async () => {
+    const slow: Fault = {
+      kind: "member-fault",
+      node: "cp-1",
+      fault: { kind: "node-slow", node: "cp-1", seconds: 100 },
+    };
+    const { next } = await agreed([slow], ["doctor --probe-timeout 40", "preview --probe-timeout 40"]);
+    expect(next.nextStep).to.contain("--probe-timeout 160");
+  });
+
   it("is `up` if the plan renews the certificates", async () => {
     const { next, advice } = await agreed(nodes.map(expired));
     expect(next.nextActions).to.deep.equal([{ kind: "up" }]);

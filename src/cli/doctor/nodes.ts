@@ -11,6 +11,7 @@ import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { isJsonObject, type JsonObject, mapValues, objectsAt, parsedJson, textAt } from "../../core/json";
 import { quoteWord } from "../../core/quote";
+import { listStacks } from "../../engine/file-backend";
 import { renderWireValue } from "../../engine/property-value";
 import { findStack } from "../../engine/stack";
 import { parseUrn } from "../../engine/urn";
@@ -75,6 +76,8 @@ export async function nodesToExamine(
   if (stack !== undefined || (!hasNodeOptions(options) && hasStack(context, options))) {
     const state = await stackEngine(location).state();
     const restoreNote = pendingRestoreNote(state);
+    const mayMeanAnother = state.backend.isRemote !== true && listStacks(state.backend, state.project.name).length > 1;
+    if (stack === undefined && mayMeanAnother) context.stderr.write(`examining stack ${state.name}\n`);
     const { readDeclaration } = require("../../runs/doctor/outdated") as typeof import("../../runs/doctor/outdated");
     const { controlPlanes, resources, compare } = await readDeclaration(
       location,

@@ -26,6 +26,7 @@ import { isAboutReplacedCa } from "../plan/certificates/replaced-cas";
 import { isReset, resetFinding } from "../plan/machines/reset-node";
 import { driftFinding } from "../plan/report/drift-finding";
 import { planLive, podsOn, withLivePods } from "./live-plan";
+import { runUp } from "./repaired-causes";
 
 const declareFirst = advice`run ${quorate("init")} to create a project for this cluster, then run ${quorate("preview")} in it to see the repair plan`;
 
@@ -153,6 +154,8 @@ function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextS
     case "etcd-peer-url":
     case "etcd-alarm":
       return etcdNextStep;
+    case "etcd-retired-member":
+      return drift.mayServe === true ? runUp : undefined;
     default:
       // The node's own manifests stand in for the declaration, so manifests cannot drift. A paused etcd (kept from starting) is
       // reported with its member.

@@ -158,6 +158,8 @@ function stateClauses(outcome: RunOutcome, exitCode: number): readonly string[] 
   const isSingle = nodes.length === 1;
   if (inSync === nodes.length) {
     if (!isAllClear(exitCode)) return failureClauses(outcome, exitCode);
+    const retired = outcome.findings.filter(({ kind }) => kind === "etcd-retired-member").map(({ where }) => where);
+    if (retired.length > 0) return [`the retirement of ${listOrCount(retired, noun)} is not finished`];
     const left = outcome.findings.filter(({ kind }) => kind === "difference-left").length;
     if (left > 0) return [`no fault remains; ${countText(left, "difference")} left alone`];
     return [isSingle ? `the ${noun} is in sync` : `all ${total} are in sync`];

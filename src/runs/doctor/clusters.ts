@@ -103,10 +103,17 @@ async function examineDeclared(
   const { livePlan, causes } = findCauses(live, observed, nextStep, history);
   const files = findFileFaults(declared, observations, causes);
   const plan = hasFault([...causes, ...files])
-    ? planOnce({ controlPlane, observations: observed, history, audience: "unknown" })
+    ? planOnce({
+        controlPlane: { ...controlPlane, probeTimeoutSeconds },
+        observations: observed,
+        history,
+        audience: "unknown",
+      })
     : undefined;
   const { blockers = [], steps = [] } = plan ?? {};
-  const isRetired = ({ where }: Finding) => Object.hasOwn(etcd?.retired ?? {}, where);
+  // A retired machine may be broken. It only must not serve.
+  const isRetired = ({ kind, where }: Finding) =>
+    kind !== "etcd-retired-member" && Object.hasOwn(etcd?.retired ?? {}, where);
   const maskedAdvice = <Item extends Pick<Finding, "nextStep">>(item: Item): Item =>
     item.nextStep === undefined ? item : { ...item, nextStep: maskAdvice(item.nextStep, mask) };
   const masked = (finding: Finding): Finding => {

@@ -120,8 +120,14 @@ export function retirementDrifts(planning: Planning): readonly EtcdDrift[] {
   if (planning.assessment.quorum === undefined) return [];
   return retiredMembers(planning).flatMap((retired): readonly EtcdDrift[] => {
     const detail = describeRemains(retired);
-    return detail === undefined ? [] : [{ kind: "etcd-retired-member", node: retired.node, detail }];
+    if (detail === undefined) return [];
+    return [{ kind: "etcd-retired-member", node: retired.node, detail, ...(mayServe(retired) && { mayServe: true }) }];
   });
+}
+
+function mayServe({ entry, machine }: RetiredMember): boolean {
+  if (entry !== undefined || machine.kind !== "observed") return false;
+  return machine.otherCluster !== undefined || machine.canStart || machine.canWrite;
 }
 
 function describeRemains({ entry, assessed, machine }: RetiredMember): string | undefined {
