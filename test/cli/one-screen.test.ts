@@ -95,6 +95,22 @@ describe("the diagnosis of one cause", function () {
     expect(page).to.match(/<pre [^>]*><code>[^<]*restore:\n +name: /);
   });
 
+  it("ends a refused `up` and a refused restore with their one next step", async () => {
+    await site.inject(...ofMember("etcd-data-damaged", "cp-1", "cp-2"));
+    for (const command of ["up --yes", "restore --survivor cp-1 --yes"]) {
+      const { output, exitCode } = await site.project.run(...command.split(" "));
+      expect([exitCode, output.match(/next: |Do this first/g)?.length], output).to.deep.equal([3, 1]);
+      expect(output.split("\n").slice(-3).join("\n")).to.contain("run `quorate restore --survivor cp-0`");
+    }
+  });
+
+  it("folds only the steps of a restore that do the same, and gives no other advice above them", async () => {
+    await site.inject(...ofMember("etcd-data-damaged", "cp-1", "cp-2"));
+    const output = await site.project.succeed("restore", "--survivor", "cp-0", "--preview-only");
+    expect(output).to.contain("restart kube-controller-manager").and.to.contain("restart kube-scheduler");
+    expect(output).to.contain("more of this kind").and.not.to.contain("next: ");
+  });
+
   it("prints the status once if `up` changes nothing", async () => {
     const output = await site.project.succeed("up", "--yes");
     expect(output.match(/ok {2}cp-0/g), output).to.have.length(1);

@@ -83,8 +83,8 @@ function describeFile({ path, kilobytes }: { readonly path: string; readonly kil
 function searchAdvice(disk: Place): string {
   const mount = quoteWord(disk.mount);
   if (!lacksSpace(disk))
-    return `find the directories with many files: \`find ${mount} -xdev -printf '%h\\n' | sort | uniq -c | sort -n | tail\``;
+    return `on the node, find the directories with many files: \`find ${mount} -xdev -printf '%h\\n' | sort | uniq -c | sort -n | tail\``;
   const hasJournal = ["/", "/var", "/var/log"].includes(disk.mount);
   const vacuum = hasJournal ? "remove old logs with `journalctl --vacuum-size=200M`, and " : "";
-  return `${vacuum}find what uses the space: \`du -xah ${mount} | sort -h | tail -n 20\``;
+  return `on the node, ${vacuum}find what uses the space: \`du -xah ${mount} | sort -h | tail -n 20\``;
 }

@@ -118,7 +118,6 @@ async function runAndPrint(
   const { hasChanges } = deployment;
   const expectsNoChanges = options.expectNoChanges === true;
   const forgets = run.kind === "destroy" || run.previewOf === "destroy";
-  // A preview that an update follows has a next step only if it has no plan.
   const isOfUp = (run.previewOf ?? run.kind) === "up" && options.restore === undefined;
   const isLastOutput = isOfUp && run.keepsPlugin !== true;
   const usual = resultOfRun({
@@ -140,8 +139,8 @@ async function runAndPrint(
         body: isPreview ? result : withoutPreviewed(result, before),
         addition: details?.render(deployment, run.kind).map(printable),
         hasNextStep: isPreview
-          ? isLastOutput || (isOfUp && result.plan.length === 0)
-          : isLastOutput && !repeatsNextStep(result, before),
+          ? isLastOutput || ((isOfUp || options.restore !== undefined) && endOfPreview(options, result, deployment))
+          : isLastOutput && (options.yes === true || !repeatsNextStep(result, before)),
       },
     );
     writeControls(context.stdout, `\n${lines.join("\n")}\n`);
@@ -152,6 +151,12 @@ async function runAndPrint(
     result,
     pulumiFields: () => fields?.read(findStack(location), deployment),
   };
+}
+
+/** A preview that an update may follow ends with a next step only if it has no plan, and the update is not certain to follow. */
+function endOfPreview({ restore, yes }: DeployOptions, { plan, blockers }: RunResult, { succeeded }: RunSummary) {
+  if (plan.length > 0) return restore !== undefined && blockers.length === 0 && "later";
+  return restore === undefined && yes === true && succeeded ? "later" : true;
 }
 
 /** Advises the `up` that runs the previewed plan. */

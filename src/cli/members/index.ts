@@ -26,7 +26,16 @@ export function register(program: Command, context: CommandContext): void {
     .option("-j, --json", "print the result as JSON")
     .addHelpText("after", "\nExample:\n  quorate retire -s prod cp-2")
     .action((nodes: readonly string[], options: CommonOptions & RetireOptions) =>
-      editStack(context, options, { nodes, changed: nodes }, (edit) => retireNodes(edit, [...new Set(nodes)], options)),
+      editStack(
+        context,
+        options,
+        {
+          nodes,
+          changed: nodes,
+          inProgram: `if the program uses withFiles, remove ${nodes.join(", ")} from its index.yaml`,
+        },
+        (edit) => retireNodes(edit, [...new Set(nodes)], options),
+      ),
     );
   withLocation(
     program
@@ -70,7 +79,7 @@ function editStack(
         const edit = new StackEdit(settings, project.programDirectory);
         return edit.finish([
           ...change(edit),
-          `run \`quorate preview --stack ${quoteWord(name)}\`, then \`quorate up\``,
+          `run \`quorate preview --stack ${quoteWord(name)}\`, which prints the next command`,
         ]);
       },
     }),

@@ -29,7 +29,9 @@ export function retireNodes(edit: StackEdit, nodes: readonly string[], options: 
     `remove ${nodes.join(", ")} from the API server load balancer and from your backup stack`,
     ...(etcd.runner.kind === "monit" || options.peerUrl !== undefined
       ? []
-      : [`drain any remaining workloads, and after \`up\` run \`kubectl delete node ${names}\``]),
+      : [
+          `drain any remaining workloads if the API server works, and after \`up\` run \`kubectl delete node ${names}\``,
+        ]),
   ];
 }
 

@@ -51,7 +51,7 @@ export function briefFindings(findings: readonly StoredFinding[]): readonly Stor
   const depth = Math.min(...findings.filter(isConclusive).map(depthOf));
   return findings
     .filter(({ severity, kind = "" }) => severity === "fault" || !housekeepingKinds.includes(kind))
-    .filter((finding) => !isExplained(finding, findings))
+    .filter((finding) => !isExplained(finding, findings) && !followsFromMember(finding, findings))
     .map((finding) => {
       const { evidence: _evidence, explains: _explains, ...headline } = finding;
       if (depthOf(finding) > depth) return headline;
@@ -81,6 +81,12 @@ export function briefMessages({ messages, resources }: RunResult): RunResult["me
 /** Checks whether another finding on the same node lists this one as its effect. */
 export function isExplained({ where, cause }: StoredFinding, findings: readonly StoredFinding[]): boolean {
   return findings.some((root) => root.where === where && root.explains?.includes(cause) === true);
+}
+
+/** Every pod needs etcd, and the node's row lists the ones that are down. */
+function followsFromMember({ kind, code, where }: StoredFinding, findings: readonly StoredFinding[]): boolean {
+  const hasMemberFault = findings.some((other) => other.kind === "etcd-member" && other.where === where);
+  return kind === "pod-not-running" && code === undefined && hasMemberFault;
 }
 
 function isConclusive(finding: StoredFinding): boolean {

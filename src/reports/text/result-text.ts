@@ -19,8 +19,8 @@ interface AnswerOptions {
   readonly body?: RunResult;
   /** Lines to print above the verdict. */
   readonly addition?: readonly string[] | undefined;
-  /** Default: true. */
-  readonly hasNextStep?: boolean;
+  /** "later" leaves the next step to the output that follows. Default: true. */
+  readonly hasNextStep?: boolean | "later";
 }
 
 /** Fewer hidden lines are not worth a line of their own. */
@@ -47,7 +47,7 @@ export function renderAnswer(
       ...addition,
       ...(hidden < hiddenLinesMin ? [] : wrapped("", `(--details shows ${hidden} more lines)`, screen, "dim")),
       ...renderVerdict(result, screen),
-      ...(next === undefined ? [] : renderNextStep(next, result, screen)),
+      ...(next === undefined || hasNextStep === "later" ? [] : renderNextStep(next, result, screen)),
     ];
   };
   const fits = (lines: readonly string[]): boolean =>
@@ -100,7 +100,7 @@ function renderNextStep(next: NonNullable<RunResult["next"]>, result: RunResult,
   const [instruction = "", ...snippet] = whole.split("\n");
   const isOptional = view.isBrief && nextActions.some(({ kind }) => kind === "restore");
   const isCut = snippet.length > 0 && (isOptional || shown.includes(whole));
-  const text = isCut ? `${instruction} (see ${isOptional ? "--details" : "above"})` : whole;
+  const text = isCut ? `${instruction} (${isOptional ? "--details prints them" : "see above"})` : whole;
   if (shown.length === 0) return wrapped(nextStepLine(""), text, screen);
   const subject = [where, code].filter(Boolean).join(", ");
   return [`Do this first${subject && ` (${subject})`}:`, ...wrapped("  ", text, screen)];
@@ -118,7 +118,7 @@ export function renderPlanned(plan: readonly PlannedStep[], screen: Screen = {})
   const width = String(plan.length).length;
   const isFolded = screen.isBrief === true && plan.length > briefStepsMax;
   const shown = isFolded ? plan.filter(({ kind }) => !/^(etcdW|w)ait/.test(kind)) : plan;
-  const lines = foldAlike(shown, ({ kind }) => (isFolded ? kind : undefined)).flatMap(({ first, others }) => [
+  const lines = foldAlike(shown, (step) => (isFolded ? actionOf(step) : undefined), 2).flatMap(({ first, others }) => [
     ...wrapped(
       `  ${String(plan.indexOf(first) + 1).padStart(width)}. `,
       stepText(screen.isBrief === true ? withoutReason(first) : first),
@@ -138,6 +138,13 @@ export function renderPlanned(plan: readonly PlannedStep[], screen: Screen = {})
   return heading === undefined
     ? []
     : [shown.length < plan.length ? `${heading} (waits are not shown)` : heading, ...rest];
+}
+
+/** Identifies what a step does, whichever node it is for. The words with a digit are names, IDs, addresses and counts. */
+function actionOf(step: PlannedStep): string {
+  return `${step.kind} ${withoutReason(step)
+    .title.replaceAll(step.where, "")
+    .replace(/\S*\d\S*/g, "")}`;
 }
 
 /** The title of a BOSH step ends with its reason. */
