@@ -81,6 +81,12 @@ describe("quorate restore on kubeadm, with other settings and another machine", 
     );
     expect(await lab.kubectl("get secrets -o name", spare)).to.contain("secret/login");
     await lab.kubectl(`delete node ${host.name}`, spare);
+    // The new machine has its own pod range, which the restore has kept.
+    expect(await cluster.expect(3, "preview"))
+      .to.match(/1 working change.*\n.*10-lab\.conflist/)
+      .and.to.contain("quorate capture --update");
+    await cluster.expect(0, "capture", "--update", "--yes");
+    await spare.run("grep -F 10.244.1.0/24 /etc/cni/net.d/10-lab.conflist");
     await cluster.expect(0, "preview", "--expect-no-changes");
   });
 });
