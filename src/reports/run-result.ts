@@ -177,3 +177,15 @@ export function hidesNode(blocker: RunResult["blockers"][number]): boolean {
 export function isChange(operation: string): boolean {
   return !["same", "refresh", "read"].includes(operation);
 }
+
+/** Checks whether an update would only write the state: it has no step, no accepted risk and no change to another resource. */
+export function onlyRecords({
+  plan,
+  accepted,
+  resources,
+}: Pick<RunResult, "plan" | "accepted" | "resources">): boolean {
+  const changesOthers = resources.some(
+    ({ isTold, operation }) => isChange(operation) && (!isTold || operation === "delete"),
+  );
+  return plan.length === 0 && accepted === undefined && !changesOthers;
+}

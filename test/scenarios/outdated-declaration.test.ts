@@ -44,6 +44,10 @@ describe("a declaration that is outdated by an upgrade", function () {
     expectExit(await run("capture", "--update", "--yes"), 0);
     expect(expectExit(await run("doctor"), 0)).to.not.include("outdated");
     expect((await watch(0)).metrics).to.include('quorate_declaration_outdated{stack="prod"} 0');
+
+    // An edit that needs no step is still a change, and only the verdict can say which kind.
+    expectExit(await run("config", "set", "quorate:certificates", "{}"), 0);
+    expect((await watch(7)).verdict).to.contain("in sync; `up` would only record the current state");
   });
 
   it("gets the new version of a broken pod without its fault, so that up can repair it", async () => {

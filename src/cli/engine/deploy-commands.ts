@@ -6,7 +6,7 @@ import { openRisks } from "../../core/consent/ids";
 import { inputError } from "../../core/errors";
 import type { DeploymentKind } from "../../engine/events";
 import { findStack, missingStackError, withPassphrase } from "../../engine/stack";
-import { isChange, type RunResult } from "../../reports/run-result";
+import { onlyRecords, type RunResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { stackEngine } from "../../stack/choose-engine";
 import { forgetPendingRestore, pendingRestoreNote } from "../../stack/pending-restore";
@@ -152,14 +152,6 @@ async function deploy(given: CommandContext, action: DeploymentKind, options: De
   }
   context.stdout.write("\nThe update stopped at a risk that no preview has shown.\n");
   return deploy(context, action, { ...options, skipPreview: false });
-}
-
-/** Checks whether an update would only write the state: it has no step, no accepted risk and no change to another resource. */
-function onlyRecords({ plan, accepted, resources }: RunResult): boolean {
-  const changesOthers = resources.some(
-    ({ isTold, operation }) => isChange(operation) && (!isTold || operation === "delete"),
-  );
-  return plan.length === 0 && accepted === undefined && !changesOthers;
 }
 
 function isOnlyRefused(result: RunResult): boolean {

@@ -4,7 +4,14 @@ import { countText } from "../../core/count";
 import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../../core/inconclusive-codes";
 import { outdatedVerdict } from "../outdated";
 import { wholeDirector } from "../run-record";
-import { hidesNode, isShellDeniedBlocker, isUnreachableBlocker, type ResultPart, type RunResult } from "../run-result";
+import {
+  hidesNode,
+  isShellDeniedBlocker,
+  isUnreachableBlocker,
+  onlyRecords,
+  type ResultPart,
+  type RunResult,
+} from "../run-result";
 import { type ClusterHistory, clusterClauses } from "./cluster-detail";
 import { errorClauses, resourceClauses } from "./engine-clauses";
 
@@ -207,8 +214,10 @@ function workClauses(outcome: RunOutcome, exitCode: number): readonly string[] {
   if (outcome.uncompared.length > 0) return rest;
   if (isPreview) {
     if (plan.length > 0) return [...rest, `\`up\` would take ${countText(plan.length, "step")}`];
-    const onlyRecords = isNew && nodes.every(isHealthy) && isAllClear(exitCode);
-    return onlyRecords ? ["`up` would only record the current state"] : rest;
+    // After an edit of the declaration that the nodes already match, nothing else explains the exit code.
+    const isStateBehind = isNew || (exitCode === exitCodes.unexpectedChanges && onlyRecords(outcome));
+    const isInSync = nodes.every(isHealthy) && isAllClear(exitCode);
+    return isStateBehind && isInSync ? ["`up` would only record the current state"] : rest;
   }
   // The program failed before any resource was reached.
   const isOnlyRead = resources.every(({ operation }) => operation === "refresh");

@@ -87,6 +87,7 @@ describe("quorate restore on kubeadm, with other settings and another machine", 
       .and.to.contain("quorate capture --update");
     await cluster.expect(0, "capture", "--update", "--yes");
     await spare.run("grep -F 10.244.1.0/24 /etc/cni/net.d/10-lab.conflist");
+    await cluster.expect(0, "up", "--yes");
     await cluster.expect(0, "preview", "--expect-no-changes");
   });
 });
