@@ -437,4 +437,19 @@ describe("the differences from the declaration", function () {
     site.declare("--allow-privileged=true", "--allow-privileged=false", [apiServer]);
     expect(kindsOf(site)).to.deep.equal([`${apiServer} edit`]);
   });
+
+  it("does not refuse to replace a member because of a typo in its manifest that a later step corrects", async () => {
+    const site = await Site.adopted();
+    const path = ["spec", "containers", 0, "command", 0];
+    site.inject(
+      stop("kubelet"),
+      { kind: "manifest-set", node, fileName: "etcd.yaml", path, value: "etcdddd" },
+      { kind: "etcd-data-lost", node, state: "empty" },
+    );
+    const preview = site.preview();
+    expect(reasonsOf(preview)).to.deep.equal([]);
+    expect(plannedSteps(preview).map(({ kind }) => kind)).to.include("etcdRemoveMember");
+    const { failures, plan } = await site.up();
+    expect([failures, plan.blockers, plan.drifts, site.world.incidents]).to.deep.equal([[], [], [], []]);
+  });
 });

@@ -4,7 +4,7 @@ import { advice, inProgram, quorate, setKey } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
 import { changeReasons } from "../../../nodes/change-reasons";
 import { podWait } from "../../../nodes/steps/wait-for-pod";
-import { type Drift, differenceOf, type Plan, type PlannedDifference } from "../../control-plane-plan";
+import { type Blocker, type Drift, differenceOf, type Plan, type PlannedDifference } from "../../control-plane-plan";
 import { isForecast, isWait, type Step, stepKey } from "../../step";
 import type { Cluster } from "../changes/flag-rules";
 import { declaredAt } from "../files/changes";
@@ -92,7 +92,7 @@ function deferrable(verdicts: readonly Verdict[], { drifts }: Plan): readonly Ve
   return verdicts.filter((own) => own.kind !== "fault" && !cannotWait(own) && !(isUpgradeDue && changesVersion(own)));
 }
 
-/** Adds what follows the repairs, and the refusals that no repair lifts. */
+/** Adds what follows the repairs, and the refusals that no repair lifts. A member that only waits for its declared Pod is not refused. */
 function withOutlook(repairs: Plan, whole: Plan): Plan {
   const known = new Set(repairs.steps.map(stepKey));
   const refusals = whole.blockers.filter(
@@ -101,10 +101,12 @@ function withOutlook(repairs: Plan, whole: Plan): Plan {
       reason !== "upgrade-not-ready" &&
       !repairs.blockers.some((own) => own.message === message),
   );
+  const isLifted = ({ reason, where }: Blocker): boolean =>
+    reason === "etcd-node-unready" && !whole.blockers.some((own) => own.where === where);
   return {
     ...repairs,
     laterSteps: whole.steps.filter((step) => !known.has(stepKey(step))),
-    blockers: [...repairs.blockers, ...refusals],
+    blockers: [...repairs.blockers.filter((own) => !isLifted(own)), ...refusals],
     notes: [...repairs.notes, ...whole.notes.filter(({ cause }) => !repairs.notes.some((own) => own.cause === cause))],
   };
 }
