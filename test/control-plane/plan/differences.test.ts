@@ -438,18 +438,27 @@ describe("the differences from the declaration", function () {
     expect(kindsOf(site)).to.deep.equal([`${apiServer} edit`]);
   });
 
-  it("does not refuse to replace a member because of a typo in its manifest that a later step corrects", async () => {
-    const site = await Site.adopted();
-    const path = ["spec", "containers", 0, "command", 0];
-    site.inject(
-      stop("kubelet"),
-      { kind: "manifest-set", node, fileName: "etcd.yaml", path, value: "etcdddd" },
-      { kind: "etcd-data-lost", node, state: "empty" },
-    );
-    const preview = site.preview();
-    expect(reasonsOf(preview)).to.deep.equal([]);
-    expect(plannedSteps(preview).map(({ kind }) => kind)).to.include("etcdRemoveMember");
-    const { failures, plan } = await site.up();
-    expect([failures, plan.blockers, plan.drifts, site.world.incidents]).to.deep.equal([[], [], [], []]);
+  const etcdKilled = (on: string): Fault => ({
+    kind: "member-fault",
+    node: on,
+    fault: { kind: "etcd-killed", node: on },
   });
+  for (const [condition, faults] of Object.entries({
+    "": [],
+    ", also if its peers were down at first": [etcdKilled("cp-1")],
+  }))
+    it(`replaces a member despite a typo in its manifest, which its stopped kubelet has not tried${condition}`, async () => {
+      const site = await Site.adopted();
+      const path = ["spec", "containers", 0, "command", 0];
+      site.inject(
+        stop("kubelet"),
+        { kind: "manifest-set", node, fileName: "etcd.yaml", path, value: "etcdddd" },
+        { kind: "etcd-data-lost", node, state: "empty" },
+        etcdKilled(node),
+      );
+      expect(reasonsOf(site.preview())).to.deep.equal([]);
+      site.world = faults.reduce(injectFault, site.world);
+      const { applied } = await site.settles();
+      expect(applied.map(({ kind }) => kind)).to.include("etcdPromoteMember");
+    });
 });

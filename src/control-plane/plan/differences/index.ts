@@ -47,7 +47,7 @@ export interface ClassifyFacts {
   /** The settings whose revert another rule has allowed. */
   readonly released: readonly LiveChange[];
   /** "NODE POD" -> the held manifest that an earlier plan of this run has seen. A restore or a new member moves it away. */
-  readonly heldPods: Map<string, JsonObject>;
+  readonly heldPods: Map<string, Pick<Difference, "changes"> & { readonly live: JsonObject }>;
 }
 
 export function classify(comparison: Comparison, facts: ClassifyFacts): readonly Verdict[] {
@@ -61,10 +61,6 @@ export function classify(comparison: Comparison, facts: ClassifyFacts): readonly
   const lost = nodes.flatMap((at) =>
     at.drifts.filter(isManifestDrift).flatMap(({ kind, pod }): readonly Verdict[] => {
       if (kind === "manifest-differs" || facts.isRefused(at.node.node, pod)) return [];
-      const kept =
-        facts.heldPods.get(`${at.node.node} ${pod}`) ?? withProtectiveFlags(at, pod, held, nodes, observations);
-      const repair =
-        withoutUnprovenEdit(at, pod, kept ?? at.declared.staticPods[pod] ?? {}, nodes, comparison.applied) ?? kept;
       const difference: Difference = {
         at,
         part: "manifest",
@@ -73,6 +69,12 @@ export function classify(comparison: Comparison, facts: ClassifyFacts): readonly
         changes: [],
         changedAtSeconds: undefined,
       };
+      // A peer that was down when the manifest was held may have shown since that the declared one works.
+      const earlier = facts.heldPods.get(`${at.node.node} ${pod}`);
+      const isStillHeld = earlier?.changes.some((change) => stakeAmong(nodes, change, difference) !== "none");
+      const kept = isStillHeld ? earlier?.live : withProtectiveFlags(at, pod, held, nodes, observations);
+      const repair =
+        withoutUnprovenEdit(at, pod, kept ?? at.declared.staticPods[pod] ?? {}, nodes, comparison.applied) ?? kept;
       return repair === undefined ? [] : [{ difference, kind: "fault", repair }];
     }),
   );
@@ -80,8 +82,9 @@ export function classify(comparison: Comparison, facts: ClassifyFacts): readonly
     for (const pod of Object.keys(declared.staticPods)) {
       const [key, live] = [`${node.node} ${pod}`, manifestPod(node, pod)];
       if (live === undefined) continue;
-      if (held.some(({ at, subject }) => at.node === node && subject === pod)) facts.heldPods.set(key, live);
-      else facts.heldPods.delete(key);
+      const own = held.find(({ at, subject }) => at.node === node && subject === pod);
+      if (own === undefined) facts.heldPods.delete(key);
+      else facts.heldPods.set(key, { live, changes: own.changes });
     }
   }
   return [...verdicts, ...lost];
@@ -100,8 +103,7 @@ function classifyNode(
   const stake = (change: PropertyChange, difference: Difference): Stake => {
     if (edits.includes(difference) || isUnloaded(difference, comparison) || hasOwnRule(change, difference, facts))
       return "none";
-    const own = stakeOf(change, difference);
-    return own === "unseen" && isProvenByPeer(change, difference, nodes) ? "none" : own;
+    return stakeAmong(nodes, change, difference);
   };
   const riskyIn = (difference: Difference, changes = difference.changes): readonly RiskyChange[] =>
     changes.flatMap((change) => {
@@ -139,6 +141,11 @@ function classifyNode(
         : refuseRevert([difference], riskyIn(difference), isDoubtful, consents);
     return { difference, kind: "working-change", isRisky: true, refusal, isDoubtful, awaited };
   });
+}
+
+function stakeAmong(nodes: readonly FileNode[], change: PropertyChange, difference: Difference): Stake {
+  const own = stakeOf(change, difference);
+  return own === "unseen" && isProvenByPeer(change, difference, nodes) ? "none" : own;
 }
 
 function isFailingWithout(at: FileNode, reader: string): boolean {
