@@ -92,6 +92,25 @@ describe("the links between etcd members", () => {
     expect(placesOf(members(stalled("cp-1"), stalled("cp-0")))).to.deep.equal(["cp-0 etcd-peer-unreachable"]);
   });
 
+  it("are not reported for TLS errors from before the member's certificate was renewed", () => {
+    const authority = new TestCa("etcd-ca");
+    const { certificate: pem } = authority.sign("cp-0", "IP:10.0.0.10");
+    authority.close();
+    const path = "/etc/kubernetes/pki/etcd/server.crt";
+    const { spec, ...rest } = pods.at(-1);
+    const containers = [{ ...spec.containers[0], volumeMounts: [{ name: "etc", mountPath: "/etc" }] }];
+    const mounted = { ...rest, spec: { containers, volumes: [{ name: "etc", hostPath: { path: "/etc" } }] } };
+    const placesAfter = (seconds: number) => {
+      const evidence = members(failing(failedProbes("cp-1", "remote error: tls: expired certificate")));
+      const files = [{ path, kind: "file", bytes: 1200, changedAtSeconds: nowSeconds - seconds }];
+      const certificates = { ...healthy.certificates, certificates: [{ path, pem }] };
+      const clues = { ...evidence.clues, files, certificates };
+      const places = placesOf({ ...evidence, pods: [...pods.slice(0, -1), mounted], clues });
+      return places.filter((place) => place.endsWith("etcd-peer-unreachable")).length;
+    };
+    expect([1, 60, -3600].map(placesAfter)).to.deep.equal([0, 1, 1]);
+  });
+
   it("are left to a firewall rule that is known to block the port", () => {
     const evidence = members({}, failing(failedProbes("cp-0", timeout)));
     const network = { ...healthy.network, rules: ["-A INPUT -p tcp -m tcp --dport 2380 -j DROP"] };

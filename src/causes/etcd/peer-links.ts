@@ -1,5 +1,6 @@
 // Finds the broken links between running etcd members. Each member probes every peer, and logs each failure every five seconds.
 
+import { certificateUses } from "../certificates/uses";
 import type { NodeFacts } from "../node-facts";
 import { clusterIdOf, eventsOf, memberIdOf, settledSeconds } from "./member";
 
@@ -33,14 +34,27 @@ export function brokenLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[] 
 
 function recurringError(from: NodeFacts, to: NodeFacts): string | undefined {
   const uptimeSeconds = to.clues.metrics?.uptimeSeconds ?? 0;
+  const isCurrent = (error: string, ageSeconds: number): boolean =>
+    networkError.test(error) ||
+    (tlsError.test(error) && ![from, to].some((node) => wasRenewedWithin(node, ageSeconds)));
   const failures = eventsOf(from, "peer-unreachable").filter(
     ({ peerId, ageSeconds, error }) =>
-      peerId === memberIdOf(to) && ageSeconds < uptimeSeconds && (networkError.test(error) || tlsError.test(error)),
+      peerId === memberIdOf(to) && ageSeconds < uptimeSeconds && isCurrent(error, ageSeconds),
   );
   const [newest] = failures;
   if (newest === undefined || newest.ageSeconds > lastReportSeconds) return undefined;
   const isRecurring = failures.some(({ ageSeconds }) => ageSeconds >= newest.ageSeconds + 8);
   return isRecurring ? newest.error : undefined;
+}
+
+/** etcd reads its certificates for each connection, so a renewal ends their errors without a restart. */
+function wasRenewedWithin(node: NodeFacts, seconds: number): boolean {
+  const { timeSeconds } = node;
+  return certificateUses(node).some(({ about, path }) => {
+    const changedAtSeconds = about === "etcd" ? node.file(path)?.changedAtSeconds : undefined;
+    if (timeSeconds === undefined || changedAtSeconds === undefined) return false;
+    return changedAtSeconds <= timeSeconds + 1 && timeSeconds - changedAtSeconds <= seconds;
+  });
 }
 
 /** Checks the metrics, which also show a link that connects and then stalls. The log must agree, so that one reconnect does not count. */
