@@ -11,7 +11,7 @@ import { parseDisks } from "./disks";
 import { readJsonLine, snapshotStatus } from "./json-reader";
 import { peerUrlsInChanges } from "./logged-members";
 import { type ToolOutput, whyUnknown } from "./tool-output";
-import { parseCreationTime, parseWalHead } from "./wal-identity";
+import { isBlankLog, parseCreationTime, parseWalHead } from "./wal-identity";
 
 const states = ["present", "empty", "member-directory-only", "missing", "incomplete"] as const;
 
@@ -177,7 +177,7 @@ function parseOtherData(records: readonly ProbeRecord[], own: EtcdData["identity
         writtenAtSeconds,
         clusterId,
         ...knownFields({
-          createdAtSeconds: parseCreationTime(start),
+          createdAtSeconds: isBlankLog(start) ? writtenAtSeconds : parseCreationTime(start),
           isNamed: pathsAt("named-data").includes(path) || undefined,
           isNewer: (isOwn && pathsAt("newer-data").includes(path)) || undefined,
         }),

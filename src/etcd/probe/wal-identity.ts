@@ -8,7 +8,7 @@ import type { EtcdDataIdentity } from "../observation";
 
 type Fields = ReadonlyMap<number, bigint | Buffer>;
 
-const recordTypes = { metadata: 1n, entry: 2n, state: 3n, snapshot: 5n } as const;
+const recordTypes = { metadata: 1n, entry: 2n, state: 3n, snapshot: 5n, end: -1n } as const;
 /** A request ID has only the lowest 40 bits of the time in milliseconds. They are read as a time from 2015 to 2049. */
 const earliestMs = 1_420_070_400_000n;
 
@@ -31,17 +31,30 @@ export function parseCreationTime(base64: string): number | undefined {
     if (type === recordTypes.snapshot && numberIn(fields, 1) > 0n) return undefined;
     if (type === recordTypes.entry) {
       const index = numberIn(fields, 3);
-      const data = fields?.get(4);
+      const data = requestIn(fields);
       // A new leader may overwrite entries that are not committed.
       requests = requests.filter((request) => request.index < index);
-      const isRequest = numberIn(fields, 1) === 0n && Buffer.isBuffer(data) && data.length > 0;
-      if (isRequest) requests.push({ index, data });
+      if (data !== undefined) requests.push({ index, data });
     }
     const [first] = requests;
     if (type === recordTypes.state && first !== undefined && first.index <= numberIn(fields, 3))
       return startTimeIn(readFields(first.data));
   }
   return undefined;
+}
+
+/** Checks for a log that starts empty and ends before its first request, as when a member crashes on its first contact with a leader. */
+export function isBlankLog(base64: string): boolean {
+  const records = recordsIn(base64);
+  const hasData = ({ type, fields }: WalRecord): boolean =>
+    type === recordTypes.snapshot ? numberIn(fields, 1) > 0n : type === recordTypes.entry && !!requestIn(fields);
+  return records.at(-1)?.type === recordTypes.end && !records.some(hasData);
+}
+
+/** Returns undefined for a membership change, and for a new leader's empty entry. */
+function requestIn(entry: Fields | undefined): Buffer | undefined {
+  const data = entry?.get(4);
+  return numberIn(entry, 1) === 0n && Buffer.isBuffer(data) && data.length > 0 ? data : undefined;
 }
 
 /** Source: etcd pkg/idutil/id.go. An ID is 2 bytes of the member ID, 5 bytes of the server's start time, and a counter. */
@@ -57,7 +70,7 @@ interface WalRecord {
   readonly fields: Fields | undefined;
 }
 
-/** Returns the records up to the first incomplete one. */
+/** Returns the records up to the first incomplete one. The zeroes after the log's last record are returned as an "end" record. */
 function recordsIn(base64: string): readonly WalRecord[] {
   const bytes = Buffer.from(base64, "base64");
   const records: WalRecord[] = [];
@@ -67,7 +80,8 @@ function recordsIn(base64: string): readonly WalRecord[] {
     // The lowest 56 bits are the length; the highest byte says how much padding follows.
     const length = Number(frame & 0x00ff_ffff_ffff_ffffn);
     const padding = frame >> 63n === 1n ? Number((frame >> 56n) & 0x7n) : 0;
-    if (length === 0 || offset + 8 + length > bytes.length) break;
+    if (length === 0) return [...records, { type: recordTypes.end, fields: undefined }];
+    if (offset + 8 + length > bytes.length) break;
     const record = readFields(bytes.subarray(offset + 8, offset + 8 + length));
     records.push({ type: numberIn(record, 1), fields: messageIn(record, 3) });
     offset += 8 + length + padding;

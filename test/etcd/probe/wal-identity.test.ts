@@ -58,6 +58,20 @@ describe("the creation time in a write-ahead log", () => {
     }
   });
 
+  it("is the last write for another directory whose log ends before its first request", () => {
+    const timeOf = (...frames) => {
+      const start = Buffer.concat(frames).toString("base64");
+      const { others } = parseMemberData(
+        toolOutput(sectionLine("other-data", "/a/member", "5", samples[0].start, start)),
+      );
+      return others[0].createdAtSeconds;
+    };
+    const [end, snapshot] = [Buffer.alloc(8), frame(5, writeMessage({ 1: 7 }))];
+    expect(timeOf(commit(3), end)).to.equal(5);
+    for (const frames of [[commit(3)], [snapshot, end], [request(4, 1_700_000_000), commit(3), end]])
+      expect(timeOf(...frames)).to.equal(undefined);
+  });
+
   it("comes only from a committed request", () => {
     expect(timeIn(request(3, 1_700_000_000), commit(2))).to.equal(undefined);
     expect(timeIn(request(3, 1_700_000_000), request(3, 1_700_000_009), commit(3))).to.equal(1_700_000_009);
