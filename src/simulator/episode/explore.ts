@@ -100,7 +100,7 @@ function drawSituation(prng: Prng, name: string): object {
       ? { kind: "kubeadm", nodes: size, declaresEtcd: true }
       : {
           kind: "etcd",
-          runner: prng.pick(etcdRunnerNames),
+          runner: prng.pick(ofEtcd.runners ?? etcdRunnerNames),
           members: size,
           version: prng.pick(ofEtcd.versions ?? versions),
         };

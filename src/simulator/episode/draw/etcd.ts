@@ -3,6 +3,7 @@
 
 import { majorityOf } from "../../../core/majority";
 import type { Prng } from "../../../core/prng";
+import type { etcdRunnerNames } from "../../../etcd/runners";
 import type { EtcdFault } from "../../../etcd/simulated/etcd-fault";
 import { lateParts } from "../../../etcd/world/etcd-world";
 import { drawFault, initialFaultKinds, lostKinds } from "../../rehearsal/draw-scenario";
@@ -19,6 +20,8 @@ export interface EtcdSituation {
   readonly sizes?: readonly [number, ...number[]];
   /** etcd versions to pick from. Default: any. */
   readonly versions?: readonly [string, ...string[]];
+  /** Runners to pick from. Default: any. */
+  readonly runners?: typeof etcdRunnerNames;
   draw(prng: Prng, cast: EpisodeMachines): readonly EpisodeEvent[];
 }
 
@@ -234,6 +237,7 @@ export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
   },
   ...Object.fromEntries(hindered),
   "member-left-paused": {
+    runners: ["systemd", "monit"],
     draw: (_prng, { nodes: [node = "cp-0"] }) => [fault({ kind: "etcd-left-paused", node })],
   },
   "restored-cluster-is-lost": {
