@@ -85,7 +85,10 @@ describe("quorate restore on kubeadm, with other settings and another machine", 
     expect(await cluster.expect(3, "preview"))
       .to.match(/1 working change.*\n.*10-lab\.conflist/)
       .and.to.contain("quorate capture --update");
-    await cluster.expect(0, "capture", "--update", "--yes");
+    // A file is adopted only once the node's pods have run steadily.
+    await waitUntil("the file is adopted", () => cluster.expect(0, "capture", "--update", "--yes"), {
+      deadlineMs: 120_000,
+    });
     await spare.run("grep -F 10.244.1.0/24 /etc/cni/net.d/10-lab.conflist");
     await cluster.expect(0, "up", "--yes");
     await cluster.expect(0, "preview", "--expect-no-changes");
