@@ -155,8 +155,11 @@ export function missingStackError(found: FoundStack): RecoveryError {
 }
 
 /** Returns the hint for a stack that was not found. It starts with a similar stack, or else with all of them. */
-export function withSimilarStack({ backend, project, name }: FoundStack, hint: Advice): Advice {
-  const stacks = listStacks(backend, project.name);
+export function withSimilarStack(
+  { backend, project, name }: FoundStack,
+  hint: Advice,
+  stacks: readonly string[] = listStacks(backend, project.name),
+): Advice {
   const any =
     stacks.length === 0 ? undefined : `did you mean ${stacks.length === 1 ? "" : "one of "}${stacks.join(", ")}?`;
   const suggestion = didYouMean(name, stacks) ?? any;

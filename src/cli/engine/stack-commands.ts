@@ -48,12 +48,8 @@ async function select(context: CommandContext, name: string, options: StackOptio
   const engine = stackEngine(locate(context, options, name), found);
   if (!(await engine.exists())) {
     if (options.create === true) return init(context, name, options);
-    const known = (await engine.list()).join(", ");
     throw inputError(`stack ${name} of project ${found.project.name} not found in ${found.backend.url}`, {
-      hint: withSimilarStack(
-        found,
-        known === "" ? advice`create it with ${quorate("stack", "init", name)}` : `use one of: ${known}`,
-      ),
+      hint: withSimilarStack(found, advice`create it with ${quorate("stack", "init", name)}`, await engine.list()),
     });
   }
   writeSelectedStack(found.project, context.env, found.reference ?? found.name);
