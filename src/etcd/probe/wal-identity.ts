@@ -8,7 +8,7 @@ import type { EtcdDataIdentity } from "../observation";
 
 type Fields = ReadonlyMap<number, bigint | Buffer>;
 
-const recordTypes = { metadata: 1n, entry: 2n, state: 3n, snapshot: 5n, end: -1n } as const;
+const recordTypes = { metadata: 1n, entry: 2n, state: 3n, checksum: 4n, snapshot: 5n, end: -1n } as const;
 /** A request ID has only the lowest 40 bits of the time in milliseconds. They are read as a time from 2015 to 2049. */
 const earliestMs = 1_420_070_400_000n;
 
@@ -46,9 +46,14 @@ export function parseCreationTime(base64: string): number | undefined {
 /** Checks for a log that starts empty and ends before its first request, as when a member crashes on its first contact with a leader. */
 export function isBlankLog(base64: string): boolean {
   const records = recordsIn(base64);
-  const hasData = ({ type, fields }: WalRecord): boolean =>
-    type === recordTypes.snapshot ? numberIn(fields, 1) > 0n : type === recordTypes.entry && !!requestIn(fields);
-  return records.at(-1)?.type === recordTypes.end && !records.some(hasData);
+  const isEmpty = ({ type, fields }: WalRecord): boolean => {
+    if (type === recordTypes.checksum) return true;
+    if (fields === undefined) return false;
+    if (type === recordTypes.snapshot) return numberIn(fields, 1) === 0n;
+    if (type === recordTypes.entry) return requestIn(fields) === undefined;
+    return type === recordTypes.metadata || type === recordTypes.state;
+  };
+  return records.at(-1)?.type === recordTypes.end && records.slice(0, -1).every(isEmpty);
 }
 
 /** Returns undefined for a membership change, and for a new leader's empty entry. */

@@ -68,7 +68,15 @@ describe("the creation time in a write-ahead log", () => {
     };
     const [end, snapshot] = [Buffer.alloc(8), frame(5, writeMessage({ 1: 7 }))];
     expect(timeOf(commit(3), end)).to.equal(5);
-    for (const frames of [[commit(3)], [snapshot, end], [request(4, 1_700_000_000), commit(3), end]])
+    const damaged = [2, 5, 9].map((type) => [frame(type, Buffer.from([0xff])), end]);
+    const unreadable = [Buffer.from([1, 0, 0, 0, 0, 0, 0, 0, 0xff]), end];
+    for (const frames of [
+      [commit(3)],
+      [snapshot, end],
+      [request(4, 1_700_000_000), commit(3), end],
+      unreadable,
+      ...damaged,
+    ])
       expect(timeOf(...frames)).to.equal(undefined);
   });
 
