@@ -173,6 +173,15 @@ describe("the differences from the declaration", function () {
     expect(textOf(site, kubeletConfiguration)).to.contain("readOnlyPort: 0").and.contain("maxPods: 110");
   });
 
+  it("takes back a whole audit rule that has a syntax error, and invents none from its first line", async () => {
+    const site = await siteWithFiles();
+    const declared = textOf(site, auditPolicy);
+    const text = `${declared}  - level: None\n   verbs: [get]\n`;
+    site.inject({ kind: "file-written", node, path: auditPolicy, text }, restart(apiServer));
+    await site.settles();
+    expect(textOf(site, auditPolicy)).to.equal(declared);
+  });
+
   it("repairs a cgroup driver that the other side does not use, and keeps one that both use", async () => {
     const site = await siteWithFiles();
     const setting = (value: boolean) => `oom_score = 0\nSystemdCgroup = ${value}`;

@@ -71,7 +71,7 @@ export function repairSyntax(path: string, live: string, declared: string): stri
   const hunks = alignPieces(linesOf(live), linesOf(declared));
   // In a file that was cut off, one declared line could make the rest look valid.
   const lines = hunks.flatMap((hunk) =>
-    linesOf(hunk.declared).length > linesOf(hunk.live).length ? [hunk] : singleLines(hunk),
+    linesOf(hunk.declared).length > linesOf(hunk.live).length ? [hunk] : withWholeItems(singleLines(hunk)),
   );
   for (const pieces of [lines, hunks]) {
     for (const reverted of pieces.filter((piece) => piece.live !== piece.declared)) {
@@ -80,6 +80,18 @@ export function repairSyntax(path: string, live: string, declared: string): stri
     }
   }
   return undefined;
+}
+
+/** Joins the lines of an added list item. With only some of its keys, an item such as an audit rule would mean something else. */
+function withWholeItems(lines: readonly Piece[]): readonly Piece[] {
+  const pieces: Piece[] = [];
+  for (const line of lines) {
+    const item = pieces.at(-1);
+    const dash = item?.declared === "" ? /^ *(?=- )/.exec(item.live)?.[0].length : undefined;
+    if (item === undefined || dash === undefined || line.live.search(/[^ ]/) <= dash) pieces.push(line);
+    else pieces[pieces.length - 1] = { live: item.live + line.live, declared: "" };
+  }
+  return pieces;
 }
 
 function liveText(pieces: readonly Piece[]): string {
