@@ -161,6 +161,11 @@ export const observedNodeSchema = z.object({
   node: z.string(),
   host: section(hostSchema),
   manifests: section(z.array(manifestFileSchema)).describe("Every file the kubelet would read, sorted by name."),
+  pausedManifests: section(
+    z.array(z.object({ fileName: z.string(), pausedAtSeconds: seconds, content: manifestContentSchema })),
+  )
+    .optional()
+    .describe("The missing manifests that a run has moved to the paused directory. Absent if there are none."),
   containers: section(containersSchema),
   services: section(z.array(serviceSchema)).describe("The declared services, sorted by name."),
   etcdData: section(etcdDataSchema).optional().describe("Absent if etcd is neither declared nor observed on the node."),

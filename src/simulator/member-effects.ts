@@ -103,9 +103,9 @@ function pausedPath({ pausedDirectory, fileName }: Pick<EtcdManifestLocation, "p
 
 function pause(world: World, name: string, place: Pick<EtcdManifestLocation, "pausedDirectory" | "fileName">): World {
   const file = nodeOf(world, name).manifests[place.fileName];
-  return file === undefined
-    ? world
-    : removeManifestFile(storeInArchive(world, name, pausedPath(place), file), name, place.fileName);
+  if (file === undefined) return world;
+  const moved = { ...file, modifiedAtMs: nodeTimeMs(world, name) };
+  return removeManifestFile(storeInArchive(world, name, pausedPath(place), moved), name, place.fileName);
 }
 
 function unpause(world: World, name: string, place: EtcdManifestLocation): World {

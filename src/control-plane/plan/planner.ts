@@ -6,6 +6,7 @@ import { type Consents, withAccepted } from "../../core/consent";
 import { knownFields } from "../../core/known-fields";
 import { planEtcd } from "../../etcd/plan/plan";
 import type { EtcdPlanInput } from "../../etcd/planning";
+import { isEtcdStep } from "../../etcd/steps";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -88,7 +89,7 @@ export class Planner {
   private hasTakenBack = false;
   private lasting: Consents["lasting"] = [];
   private progress = atStart;
-  private readonly heldPods: ClassifyFacts["heldPods"] = new Map();
+  private readonly keptPods: ClassifyFacts["keptPods"] = new Map();
   private readonly agreed: AgreedPlan;
   private readonly restore = new RestoreStage((controlPlane, observations) =>
     this.make({ ...this.inputFor(observations), controlPlane }),
@@ -196,10 +197,10 @@ export class Planner {
         this.lastEtcdInput = input;
       });
     // With a consent by ID or a difference that is no fault, a plan also depends on the run's earlier plans.
-    const hasPast = this.options.controlPlane.accept?.length || this.heldPods.size > 0;
+    const hasPast = this.options.controlPlane.accept?.length || this.keptPods.size > 0;
     if (cache === undefined || hasPast || this.progress.hasBegunChanges || this.progress.hasEndedRepairs) return make();
     const cached = cache(this.memory.recorded, observations, make);
-    return cached.differences?.some(({ isKept }) => isKept) ? make() : cached;
+    return cached.differences?.some(({ isKept }) => isKept || cached.steps.some(isEtcdStep)) ? make() : cached;
   }
 
   private make({ controlPlane, observations, history }: PlannerInput, onEtcd?: (input: EtcdPlanInput) => void): Plan {
@@ -208,7 +209,7 @@ export class Planner {
     const scope = { consents, onlyNodes, isUndo };
     if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
     const leaves = controlPlane.repairsOnly === true ? "all" : request && "held";
-    const run = isUndo === true ? undefined : ({ ...this.progress, leaves, heldPods: this.heldPods } as const);
+    const run = isUndo === true ? undefined : ({ ...this.progress, leaves, keptPods: this.keptPods } as const);
     const comparison = compare(controlPlane, observations, history.lastApplied, consents);
     const plan = guardChanges(comparison, run, (allowed, limits) => {
       const makeEtcdPlan: EtcdPlanner = (input) => {

@@ -36,7 +36,7 @@ import { parseFiles } from "../../nodes/probe/files";
 import { parseHost } from "../../nodes/probe/host";
 import { parseNodeLeftovers, parseRecordedRestore } from "../../nodes/probe/leftovers";
 import { parseInstalledSoftware, parseRegistration } from "../../nodes/probe/machine";
-import { parseManifests } from "../../nodes/probe/manifests";
+import { parseManifests, parsePausedManifests } from "../../nodes/probe/manifests";
 import { parseServices } from "../../nodes/probe/services";
 import { type ControlPlaneDeclaration, canBeSetUp, observesCertificates } from "../declaration";
 import { filesRequestOf } from "./files";
@@ -99,6 +99,8 @@ export function parseSections(
         )
       : undefined;
   const manifests = section("manifests", shape.manifests, (stdout) => parseManifests(stdout, files));
+  const pausedManifests =
+    manifests.kind === "seen" ? section("manifests", shape.pausedManifests, parsePausedManifests) : undefined;
   const containers = section("containers", shape.containers, (stdout) => parseContainers(stdout, names));
   const printedContainers = successfulSection(sections, "containers");
   const request = filesRequestOf(controlPlane, node);
@@ -114,7 +116,7 @@ export function parseSections(
         ? containers
         : withStaleMounts({ containers, manifests }, printedContainers.stdout),
     services: section("services", shape.services, (stdout) => parseServices(stdout, declared?.services ?? {})),
-    ...knownFields({ etcdData, certificates, files: nodeFiles, restore }),
+    ...knownFields({ etcdData, certificates, files: nodeFiles, restore, pausedManifests }),
     ...(canBeSetUp(controlPlane, node) &&
       knownFields({
         equipment: section("equipment", shape.equipment, parseInstalledSoftware),

@@ -8,6 +8,7 @@ import { renderTemplate } from "../../core/template";
 import { smallDatabaseBytes } from "../../etcd/database-size";
 import type { EtcdInstallation } from "../../etcd/installation";
 import { etcdDataDirectories, etcdSections, etcdWalDirectory } from "../../etcd/probe/script";
+import { pausedDirectoryOf } from "../../etcd/steps/manifests";
 import { stagedFilePrefix } from "../../nodes/declaration";
 import {
   type DiagnosticName,
@@ -68,6 +69,7 @@ export function probeSections(
   const variables = {
     manifestDirectory: controlPlane.manifestDirectory,
     archiveDirectory: controlPlane.archiveDirectory,
+    pausedDirectory: pausedDirectoryOf(controlPlane),
     stagedFilePrefix,
     restoreRecordFile,
     manifestBytesMax,

@@ -22,6 +22,15 @@ export function parseManifests(stdout: string, declaredFiles: ReadonlySet<string
     .sort((a, b) => (a.fileName < b.fileName ? -1 : 1));
 }
 
+export function parsePausedManifests(stdout: string) {
+  const files = valuesOf(recordsOf(stdout), "paused").map(([name, moved, text]) => ({
+    fileName: nameOfBytes(decodeBytes(name)),
+    pausedAtSeconds: Number(decodeText(moved)),
+    content: parseManifest(decodeBytes(text)),
+  }));
+  return files.length === 0 ? undefined : files;
+}
+
 export interface KubeletRejection {
   readonly atSeconds: number;
   readonly reason: string;

@@ -80,6 +80,7 @@ export function observeNode(
       }),
     ),
     manifests: section("manifests", () => seen([...observeManifests(node), ...bare.manifests])),
+    ...observePaused(node),
     containers: section("containers", () => observeContainers(world, name, bare.containers)),
     services: section("services", () => seen(observeServices(node, controlPlane?.nodes[name]?.services))),
     ...(memberOn(world, name) === undefined
@@ -146,6 +147,15 @@ function observeManifests({ manifests }: Pick<SimulatedNode, "manifests">): read
       const modifiedAtSeconds = seconds(modifiedAtMs);
       return { fileName, owner, mode, modifiedAtSeconds, content: content as ManifestFile["content"] };
     });
+}
+
+function observePaused({ manifests, archive }: SimulatedNode): Pick<ObservedNode, "pausedManifests"> {
+  const files = Object.entries(archive).flatMap(([path, { content, modifiedAtMs }]) => {
+    const [, fileName] = path.split("/paused/");
+    if (fileName === undefined || fileName in manifests) return [];
+    return [{ fileName, pausedAtSeconds: seconds(modifiedAtMs), content: content as ManifestFile["content"] }];
+  });
+  return files.length === 0 ? {} : { pausedManifests: seen(files) };
 }
 
 function observeServices({ services }: SimulatedNode, declared?: NodeDeclaration["services"]): ServiceObservation[] {

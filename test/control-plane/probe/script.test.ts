@@ -6,6 +6,7 @@ import {
   mkdtempSync,
   readdirSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
@@ -75,6 +76,20 @@ describe("renderProbe", function () {
   }
 
   const kinds = (seen: ObservedNode) => [seen.host.kind, seen.manifests.kind, seen.services.kind, seen.residue.kind];
+
+  it("reads a paused manifest only while it is missing from the manifest directory", () => {
+    const scheduler = pod("kube-scheduler");
+    const paused = join(root, "archive", "paused");
+    mkdirSync(paused, { recursive: true });
+    writeFileSync(join(paused, "kube-scheduler.yaml"), JSON.stringify(scheduler));
+    const pausedAtSeconds = Math.floor(statSync(join(paused, "kube-scheduler.yaml")).ctimeMs / 1000);
+    expect(run().pausedManifests).to.deep.equal({
+      kind: "seen",
+      value: [{ fileName: "kube-scheduler.yaml", pausedAtSeconds, content: { kind: "pod", pod: scheduler } }],
+    });
+    writeFileSync(join(manifests, "kube-scheduler.yaml"), JSON.stringify(scheduler));
+    expect(run()).not.to.have.property("pausedManifests");
+  });
 
   for (const [title, state, dependents, want] of [
     ["a disabled unit", "disabled", "echo WantedBy=", "disabled"],

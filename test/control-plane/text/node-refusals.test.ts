@@ -70,7 +70,11 @@ describe("the manifest probe", () => {
   ] as const) {
     it(`fails and lists nothing if the directory ${when} [guard: ${guard}]`, () => {
       node.write("pods/etcd.yaml", "");
-      const probe = renderTemplate("nodes/probe/manifests", { manifestDirectory: "pods", manifestBytesMax: 100 });
+      const probe = renderTemplate("nodes/probe/manifests", {
+        manifestDirectory: "pods",
+        pausedDirectory: "paused",
+        manifestBytesMax: 100,
+      });
       // The probe reads the kubelet's journal through `timeout`.
       const result = node.run(`timeout() { :; }\n${probe}`, options);
       expectRefusal(result, code, reason);

@@ -110,6 +110,7 @@ describe("openKubeadmLab (one node)", function () {
     // Use the same script as the probe.
     const script = renderTemplate("nodes/probe/manifests", {
       manifestDirectory: "/etc/kubernetes/manifests",
+      pausedDirectory: "/var/lib/quorate/archive/paused",
       manifestBytesMax: 0,
     });
     const complaints = async () => {

@@ -25,7 +25,7 @@ import { refuseApiReferences } from "./api-references";
 import { findOutdatedFiles, type HeldFile, noteUnusedFileConsents, refuseFileReversals } from "./file-changes";
 import { awaitKeptPods } from "./kept-pods";
 import { type Comparison, findReversals } from "./live-changes";
-import { listPodContainers, type PodContainer } from "./live-pod";
+import { listPodContainers, type PodContainer, pausedPod } from "./live-pod";
 import {
   type HeldManifest,
   noteUnusedConsents,
@@ -53,7 +53,7 @@ interface Refusals {
  */
 export function guardChanges(
   comparison: Comparison,
-  run: (Order & Pick<ClassifyFacts, "heldPods">) | undefined,
+  run: (Order & Pick<ClassifyFacts, "keptPods">) | undefined,
   makePlan: MakePlan,
 ): Plan {
   const { observations, applied, consents } = comparison;
@@ -71,7 +71,7 @@ export function guardChanges(
   const allowed =
     pods.length === 0 ? comparison : compare(allowedDeclaration(pods, comparison), observations, applied, consents);
   const released = reversals.map(({ change }) => change);
-  const verdicts = run === undefined ? [] : classify(allowed, { isRefused, released, heldPods: run.heldPods });
+  const verdicts = run === undefined ? [] : classify(allowed, { isRefused, released, keptPods: run.keptPods });
   const plan = planInOrder(verdicts, run ?? atStart, (kept) =>
     planAllowed(comparison, { pods, files }, choicesFor(verdicts, kept), makePlan),
   );
@@ -152,8 +152,9 @@ function canRepairKeepingFlags(refusals: readonly HeldManifest[]): boolean {
   );
 }
 
-function livePod({ node, pod }: PodContainer): JsonObject | undefined {
+function livePod({ node, pod, family }: PodContainer): JsonObject | undefined {
   const content = manifestOf(node, pod)?.content;
+  if (content === undefined && family === "kubernetes") return pausedPod(node, pod);
   return content?.kind === "pod" ? content.pod : undefined;
 }
 

@@ -4,6 +4,7 @@ import type { JsonObject } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
 import { compareVersions } from "../../../core/version";
 import { podNameOf } from "../../../etcd/runners";
+import { manifestFileName } from "../../../nodes/declaration";
 import { isManifestDrift, type ManifestDrift } from "../../../nodes/drift";
 import { etcdContainer, isEtcdPod } from "../../../nodes/etcd/pod";
 import { isSameProgram, type VersionedImage, versionedImage } from "../../../nodes/image";
@@ -74,6 +75,18 @@ export function peersOf(place: PodContainer, places: readonly PodContainer[]): r
 export function manifestPod(node: ObservedNode, pod: string): JsonObject | undefined {
   const file = manifestOf(node, pod);
   return file && intendedPod(file.content);
+}
+
+/** The nodes' clocks, and so the times of a restore's record and of a file, may differ by this much. */
+const skewSecondsMax = 600;
+
+/** Returns the Pod that a run has paused. An API server's copy stays after its restore, so it counts only during that restore. */
+export function pausedPod(node: ObservedNode, pod: string): JsonObject | undefined {
+  const file = valueIn(node.pausedManifests)?.find(({ fileName }) => fileName === manifestFileName(pod));
+  if (file?.content.kind !== "pod") return undefined;
+  const { phase = "ended", startedAtSeconds = 0 } = valueIn(node.restore) ?? {};
+  const isOfRestore = phase !== "ended" && file.pausedAtSeconds >= startedAtSeconds - skewSecondsMax;
+  return isOfRestore || isEtcdPod(file.content.pod) ? file.content.pod : undefined;
 }
 
 /** Returns the container with that name. If the Pod has only one container, returns it whatever its name, which may have a typo. */

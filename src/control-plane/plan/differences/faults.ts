@@ -124,7 +124,7 @@ function runsDeclaredPod({ node, declared }: FileNode, pod: string): boolean {
 }
 
 /** Checks for a setting that is wrong whether or not its reader has failed with it yet. */
-function isFatal(change: PropertyChange, { at, part, subject, readers }: Difference): boolean {
+export function isFatal(change: PropertyChange, { at, part, subject, readers }: Difference): boolean {
   const { etcd, nodes } = at.controlPlane;
   if (namesFormerHost(change, at) || splitsCgroupDrivers(change, at)) return true;
   if (part === "content" && declaredAt(at, subject)?.kind === "shared") {

@@ -9,7 +9,7 @@ import { diffFile } from "../../../nodes/files/formats";
 import { observedFile } from "../../../nodes/files/readers";
 import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { observedNode } from "../../../nodes/observation";
-import { diffNode } from "../../../nodes/plan/drift";
+import { diffNode, podChanges } from "../../../nodes/plan/drift";
 import { isReloaded } from "../../../nodes/plan/file-drift";
 import { controlPlaneComponents } from "../../../nodes/pod";
 import type { Comparison } from "../changes/live-changes";
@@ -19,7 +19,7 @@ import { runsDeclaredFiles } from "../files/loaded";
 import { type Difference, isVersionChange, leavesOf, listDifferences } from "./difference";
 import { type Fault, findFaults } from "./faults";
 import { isEdit } from "./history";
-import { withProtectiveFlags } from "./lost-manifests";
+import { beforePause, withProtectiveFlags } from "./lost-manifests";
 import { repairPod, repairSyntax, repairText } from "./partial-repair";
 import { isProvenByPeer, type RiskyChange, refuseRevert } from "./reverts";
 import { type Stake, stakeOf } from "./stakes";
@@ -46,8 +46,11 @@ export interface ClassifyFacts {
   readonly isRefused: (node: string, subject: string) => boolean;
   /** The settings whose revert another rule has allowed. */
   readonly released: readonly LiveChange[];
-  /** "NODE POD" -> the held manifest that an earlier plan of this run has seen. A restore or a new member moves it away. */
-  readonly heldPods: Map<string, Pick<Difference, "changes"> & { readonly live: JsonObject }>;
+  /**
+   * "NODE POD" -> what an earlier plan of this run kept of a manifest that differed, or undefined if it kept nothing. A restore or a new
+   * member moves the manifest away, and with it the evidence of whether it worked.
+   */
+  readonly keptPods: Map<string, JsonObject | undefined>;
 }
 
 export function classify(comparison: Comparison, facts: ClassifyFacts): readonly Verdict[] {
@@ -69,10 +72,13 @@ export function classify(comparison: Comparison, facts: ClassifyFacts): readonly
         changes: [],
         changedAtSeconds: undefined,
       };
+      const key = `${at.node.node} ${pod}`;
+      const earlier = facts.keptPods.has(key) ? facts.keptPods.get(key) : beforePause(difference, comparison.applied);
       // A peer that was down when the manifest was held may have shown since that the declared one works.
-      const earlier = facts.heldPods.get(`${at.node.node} ${pod}`);
-      const isStillHeld = earlier?.changes.some((change) => stakeAmong(nodes, change, difference) !== "none");
-      const kept = isStillHeld ? earlier?.live : withProtectiveFlags(at, pod, held, nodes, observations);
+      const isAtStake = (change: PropertyChange): boolean =>
+        !hasOwnRule(change, difference, facts) && stakeAmong(nodes, change, difference) !== "none";
+      const isStillHeld = earlier && podChanges(earlier, at.declared.staticPods[pod] ?? {}).some(isAtStake);
+      const kept = isStillHeld ? earlier : withProtectiveFlags(at, pod, held, nodes, observations);
       const repair =
         withoutUnprovenEdit(at, pod, kept ?? at.declared.staticPods[pod] ?? {}, nodes, comparison.applied) ?? kept;
       return repair === undefined ? [] : [{ difference, kind: "fault", repair }];
@@ -82,9 +88,9 @@ export function classify(comparison: Comparison, facts: ClassifyFacts): readonly
     for (const pod of Object.keys(declared.staticPods)) {
       const [key, live] = [`${node.node} ${pod}`, manifestPod(node, pod)];
       if (live === undefined) continue;
-      const own = held.find(({ at, subject }) => at.node === node && subject === pod);
-      if (own === undefined) facts.heldPods.delete(key);
-      else facts.heldPods.set(key, { live, changes: own.changes });
+      const own = verdicts.find(({ difference: { at, subject } }) => at.node === node && subject === pod);
+      if (own === undefined) facts.keptPods.delete(key);
+      else facts.keptPods.set(key, own.refusal ? live : isJsonObject(own.repair) ? own.repair : undefined);
     }
   }
   return [...verdicts, ...lost];

@@ -2,16 +2,32 @@
 
 import type { JsonObject } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
-import type { LiveChange } from "../../../nodes/live-change";
+import type { LastApplied, LiveChange } from "../../../nodes/live-change";
 import { containersOf, type NodeObservation } from "../../../nodes/observation";
 import { podChanges } from "../../../nodes/plan/drift";
 import { containersIn } from "../../../nodes/pod";
 import { adoptLiveChanges } from "../changes/adopt";
+import { isPodEdited } from "../changes/applied-pods";
 import { flagValues } from "../changes/flag-rules";
-import { mainContainer, manifestPod } from "../changes/live-pod";
+import { mainContainer, manifestPod, pausedPod } from "../changes/live-pod";
 import { type FileNode, isWorking } from "../files/components";
 import type { Difference } from "./difference";
+import { isFatal } from "./faults";
+import { repairPod } from "./partial-repair";
 import { stakeOf } from "./stakes";
+
+/**
+ * Returns the manifest that an interrupted run has paused, without the settings that are wrong for certain. Nothing shows any more
+ * whether the others worked, so it goes back in place, where the next plan can tell.
+ */
+// guard: revert-paused-change
+export function beforePause(difference: Difference, applied: LastApplied | undefined): JsonObject | undefined {
+  const { at, subject: pod } = difference;
+  const [paused, declared = {}] = [pausedPod(at.node, pod), at.declared.staticPods[pod]];
+  if (paused === undefined || isPodEdited(applied?.[at.node.node]?.[pod], paused, declared)) return undefined;
+  const faults = podChanges(paused, declared).filter((change) => isFatal(change, difference));
+  return repairPod(paused, declared, faults);
+}
 
 /**
  * Returns the declared Pod with the protective flags that its container still runs with, or that all of its working peers have.

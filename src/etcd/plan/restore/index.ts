@@ -208,7 +208,8 @@ function restoreNode(planning: Planning, goal: RestoreGoal, node: string): reado
   }
   const reason = `${node} starts as a member of the restored cluster`;
   // The kubelet may take more than a minute to stop the previous container.
-  const isStarting = etcd.service.state === "starting" && isStartedAs(etcd.definition, goal.members);
+  const isAsWanted = isStartedAs(etcd.definition, goal.members) && planning.input.definitionDrifts[node] === undefined;
+  const isStarting = etcd.service.state === "starting" && isAsWanted;
   if (!isRestored || !(etcd.service.hasProcess || isStarting))
     steps.push(startMember(planning, node, goal.members, goal.token, reason));
   if (node === goal.nodes.at(-1))
