@@ -173,13 +173,21 @@ describe("the differences from the declaration", function () {
     expect(textOf(site, kubeletConfiguration)).to.contain("readOnlyPort: 0").and.contain("maxPods: 110");
   });
 
-  it("takes back a whole audit rule that has a syntax error, and invents none from its first line", async () => {
-    const site = await siteWithFiles();
-    const declared = textOf(site, auditPolicy);
-    const text = `${declared}  - level: None\n   verbs: [get]\n`;
-    site.inject({ kind: "file-written", node, path: auditPolicy, text }, restart(apiServer));
-    await site.settles();
-    expect(textOf(site, auditPolicy)).to.equal(declared);
+  it("takes back a whole audit rule that is broken, and keeps one that works", async () => {
+    const base = await siteWithFiles();
+    const wanted = `${textOf(base, auditPolicy)}  - level: RequestResponse\n    verbs: [delete]\n`;
+    for (const rule of [
+      ...["   verbs: [get]", "  verbs: [get]", "\tverbs: [get]", "  # noisy\n\n    verbs: [get"].map(
+        (rest) => `None\n${rest}`,
+      ),
+      "Everything\n    verbs: [get]",
+    ]) {
+      const site = Object.assign(new Site(1), base);
+      const text = wanted.replace("rules:\n", `$&  - level: ${rule}\n`);
+      site.inject({ kind: "file-written", node, path: auditPolicy, text }, restart(apiServer));
+      await repairs(site);
+      expect(textOf(site, auditPolicy), rule).to.equal(wanted);
+    }
   });
 
   it("repairs a cgroup driver that the other side does not use, and keeps one that both use", async () => {

@@ -7,6 +7,7 @@ import { diffFile, parseFile } from "../../../nodes/files/formats";
 import { alignPieces, type Piece } from "../../../nodes/files/formats/lines";
 import { alignPod } from "../../../nodes/plan/canonical-pod";
 import { leavesOf } from "./difference";
+import { accessFile } from "./stakes";
 
 type Test = (change: PropertyChange) => boolean;
 
@@ -41,6 +42,8 @@ function withChange(value: JsonValue, [key, ...rest]: readonly PathPart[], chang
  * together, apart from the settings that `isKept` selects.
  */
 export function repairText(path: string, live: string, declared: string, isFaulty: Test, isKept: Test): string {
+  const split = splitterFor(declared);
+  const depthMax = split === linesOf ? 2 : 1;
   const repair = (pieces: readonly Piece[], before: string, after: string, depth: number): string =>
     pieces
       .map((piece, index) => {
@@ -52,10 +55,10 @@ export function repairText(path: string, live: string, declared: string, isFault
         const hasFault = changes.some(isFaulty);
         const hasKept = changes.some((change) => isKept(change) && !isFaulty(change));
         if (!hasFault) return depth > 0 && isValid && !hasKept ? piece.declared : piece.live;
-        if (!hasKept || depth > 1) return piece.declared;
+        if (!hasKept || depth >= depthMax) return piece.declared;
         return repair(
           depth === 0
-            ? singleLines(piece)
+            ? pairUp(split(piece.live), split(piece.declared))
             : alignPieces(wordsOf(piece.live), wordsOf(piece.declared)).flatMap(singleWords),
           head,
           tail,
@@ -63,16 +66,18 @@ export function repairText(path: string, live: string, declared: string, isFault
         );
       })
       .join("");
-  return repair(alignPieces(linesOf(live), linesOf(declared)), "", "", 0);
+  return repair(alignPieces(split(live), split(declared)), "", "", 0);
 }
 
 /** Returns the invalid live text with the smallest part reverted that makes it valid. */
 export function repairSyntax(path: string, live: string, declared: string): string | undefined {
-  const hunks = alignPieces(linesOf(live), linesOf(declared));
+  const split = splitterFor(declared);
+  const hunks = alignPieces(split(live), split(declared));
   // In a file that was cut off, one declared line could make the rest look valid.
-  const lines = hunks.flatMap((hunk) =>
-    linesOf(hunk.declared).length > linesOf(hunk.live).length ? [hunk] : withWholeItems(singleLines(hunk)),
-  );
+  const lines = hunks.flatMap((hunk) => {
+    const [own, wanted] = [split(hunk.live), split(hunk.declared)];
+    return wanted.length > own.length ? [hunk] : pairUp(own, wanted);
+  });
   for (const pieces of [lines, hunks]) {
     for (const reverted of pieces.filter((piece) => piece.live !== piece.declared)) {
       const text = pieces.map((piece) => (piece === reverted ? piece.declared : piece.live)).join("");
@@ -82,16 +87,14 @@ export function repairSyntax(path: string, live: string, declared: string): stri
   return undefined;
 }
 
-/** Joins the lines of an added list item. With only some of its keys, an item such as an audit rule would mean something else. */
-function withWholeItems(lines: readonly Piece[]): readonly Piece[] {
-  const pieces: Piece[] = [];
-  for (const line of lines) {
-    const item = pieces.at(-1);
-    const dash = item?.declared === "" ? /^ *(?=- )/.exec(item.live)?.[0].length : undefined;
-    if (item === undefined || dash === undefined || line.live.search(/[^ ]/) <= dash) pieces.push(line);
-    else pieces[pieces.length - 1] = { live: item.live + line.live, declared: "" };
-  }
-  return pieces;
+/**
+ * Returns the function that cuts a file into the parts that can be reverted one by one. An access rule stays whole: with only some of
+ * its lines, it would match other requests. Its own indentation may be the fault, so only the start of the next rule ends it.
+ */
+function splitterFor(declared: string): (text: string) => readonly string[] {
+  if (!accessFile.test(declared)) return linesOf;
+  const indent = Math.min(99, ...[...declared.matchAll(/^( *)- /gm)].map(([, spaces = ""]) => spaces.length));
+  return (text) => text.split(new RegExp(`^(?= {0,${indent}}- )`, "m")).filter((part) => part !== "");
 }
 
 function liveText(pieces: readonly Piece[]): string {
@@ -104,10 +107,6 @@ function linesOf(text: string): readonly string[] {
 
 function wordsOf(text: string): readonly string[] {
   return text.match(/ *[^\s"']+|[\s\S]/g) ?? [];
-}
-
-function singleLines({ live, declared }: Piece): readonly Piece[] {
-  return pairUp(linesOf(live), linesOf(declared));
 }
 
 function singleWords({ live, declared }: Piece): readonly Piece[] {

@@ -19,7 +19,7 @@ export type Stake = "none" | "unseen" | "access" | "pods";
 /** In lower case, with dashes between the words. */
 const accessSetting =
   /auth|token|audit|admission|tls|cipher|anonymous|oidc|profiling|(^|-)ca(-|file|$)|cert|service-account|privileged|encrypt|read-only|protect|seccomp|apparmor|se-?linux|rotate|streaming|security|debugging|host-(pid|ipc)|insecure/;
-const accessFile = /^kind: *"?(Policy|(Auth\w+|Admission|PodSecurity)Configuration)\b/m;
+export const accessFile = /^kind: *"?(Policy|(Auth\w+|Admission|PodSecurity)Configuration)\b/m;
 const capacity = /quota|bytes|size|(^|-)(port|range|cidr|resources|limit|memory)(-|$)/;
 const logSetting = /^(v|vmodule|(etcd-)?log(ging)?-(level|format|flush-frequency)|leader-elect)$/;
 const quantity = /^(\d+(\.\d+)?(ms|[smh])?)+$/;
