@@ -13,6 +13,9 @@ export const restoreRecordSchema = z.object({
   name: name.describe("The restore's name, which determines the new cluster's ID."),
   operator: text.describe("The user and the machine that began it."),
   startedAtSeconds: seconds,
+  openedAtSeconds: seconds
+    .optional()
+    .describe("When the first of the unfinished restores before this one began, if there are any."),
   writtenAtSeconds: seconds.describe("Rises with every change of the record. The copy with the highest value counts."),
   phase: z
     .enum(["preparing", "replacing", "joining", "ended"])
@@ -35,6 +38,11 @@ export const restoreRecordSchema = z.object({
 export type RestoreRecord = z.infer<typeof restoreRecordSchema>;
 
 export const restoreRecordFile = "restore.json";
+
+/** Returns since when the cluster has been in a restore without a break. */
+export function openedAt({ openedAtSeconds, startedAtSeconds }: RestoreRecord): number {
+  return openedAtSeconds ?? startedAtSeconds;
+}
 
 /** Returns text that the record accepts. */
 export function recordText(given: string): string {

@@ -1,10 +1,10 @@
 // A restore or a new member moves manifests away. Their working changes come back, also if the run is killed meanwhile.
 
 import { expect } from "chai";
-import { advance, type Fault, memoryWorld } from "../../../src/simulator";
-import { runUp } from "../../../src/simulator/rehearsal/subject";
+import { advance, type Fault, memoryWorld, observeNode } from "../../../src/simulator";
+import { planOf, runUp } from "../../../src/simulator/rehearsal/subject";
 import { OperatorKilled } from "../../../src/simulator/simulated-nodes";
-import { edited, encrypted, reasonsOf, removed, Site } from "./changes/site";
+import { edited, encrypted, oldTags, reasonsOf, removed, Site } from "./changes/site";
 
 const node = "cp-0";
 const apiServer = "kube-apiserver";
@@ -22,7 +22,11 @@ function wipe(site: Site): void {
 
 function loseQuorum(site: Site): void {
   site.inject(...["cp-1", "cp-2"].map((on) => onMember("etcd-database-damaged", on)));
-  const restore = { name: "lost", source: { kind: "survivor", node } };
+  declareRestore(site, "lost");
+}
+
+function declareRestore(site: Site, name: string): void {
+  const restore = { name, source: { kind: "survivor", node } };
   site.controlPlane = { ...site.controlPlane, etcd: { ...site.controlPlane.etcd, restore } };
 }
 
@@ -80,6 +84,37 @@ describe("a manifest that a run has paused", function () {
     site.inject(edited(node, apiServer, "--allow-privileged=false", "--allow-privileged=true"));
     site.inject(removed(node, apiServer), { kind: "containers-stopped", node });
     await expectKept(site, apiServer, "--allow-privileged=true");
+  });
+
+  it("keeps its working change if another restore takes over an hour later", async () => {
+    const site = await Site.adopted();
+    site.onEach(hardened);
+    loseQuorum(site);
+    await killAfterPause(site, apiServer);
+    site.world = advance(site.world, 3600);
+    declareRestore(site, "second");
+    await expectKept(site, apiServer, "--allow-privileged=false");
+  });
+
+  it("is outdated once etcd has run again, and never sets the version [guard: write-outdated-paused-manifest]", async () => {
+    const site = await Site.adopted();
+    site.inject(withFlag(tls)(node));
+    wipe(site);
+    await killAfterPause(site, "etcd");
+    const observations = site.nodes.map((name) => structuredClone(observeNode(site.world, name, site.controlPlane)));
+    const [{ content, pausedAtSeconds }] = observations[0].pausedManifests.value;
+    content.pod.spec.containers[0].image = content.pod.spec.containers[0].image.replace(oldTags.etcd, "3.4.0-0");
+    const written = () => {
+      const { steps } = planOf(
+        { ...site.recorded, controlPlane: site.controlPlane },
+        site.world,
+        structuredClone(observations),
+      );
+      return JSON.stringify(steps.find(({ kind }) => kind === "etcdStartMember").manifest);
+    };
+    expect(written()).to.contain(tls).and.to.contain(oldTags.etcd);
+    observations[0].etcd.value.data.writtenAtSeconds = pausedAtSeconds + 3600;
+    expect(written()).not.to.contain(tls);
   });
 
   it("comes back with a flag that must not be reverted", async () => {

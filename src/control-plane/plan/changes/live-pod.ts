@@ -19,6 +19,7 @@ import {
 import { declaredPods, diffNode, manifestOf, podChanges } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { containersIn, controlPlaneComponents } from "../../../nodes/pod";
+import { openedAt } from "../../../nodes/restore-record";
 import type { Cluster } from "./flag-rules";
 
 /** One declared container on one observed node. Variables of this type are named `place`. */
@@ -77,16 +78,23 @@ export function manifestPod(node: ObservedNode, pod: string): JsonObject | undef
   return file && intendedPod(file.content);
 }
 
-/** The nodes' clocks, and so the times of a restore's record and of a file, may differ by this much. */
-const skewSecondsMax = 600;
+/** Allows for the time that a pod takes to stop, and for the difference between the nodes' clocks. */
+const pauseSlackSeconds = 600;
 
-/** Returns the Pod that a run has paused. An API server's copy stays after its restore, so it counts only during that restore. */
+/** Returns the Pod that a run has paused. The copy stays after a restore or a repair by hand, so it counts only if it is still the last. */
 export function pausedPod(node: ObservedNode, pod: string): JsonObject | undefined {
   const file = valueIn(node.pausedManifests)?.find(({ fileName }) => fileName === manifestFileName(pod));
   if (file?.content.kind !== "pod") return undefined;
-  const { phase = "ended", startedAtSeconds = 0 } = valueIn(node.restore) ?? {};
-  const isOfRestore = phase !== "ended" && file.pausedAtSeconds >= startedAtSeconds - skewSecondsMax;
-  return isOfRestore || isEtcdPod(file.content.pod) ? file.content.pod : undefined;
+  const record = valueIn(node.restore);
+  const restoringSince = record === undefined || record.phase === "ended" ? Infinity : openedAt(record);
+  const etcdRanAt = [valueIn(node.etcd)?.data.writtenAtSeconds, containersOf(node, pod)?.[0]?.createdAtSeconds];
+  // Only a restore pauses an API server.
+  const inPlaceAt = isEtcdPod(file.content.pod)
+    ? Math.max(...etcdRanAt.map((time = 0) => (time < restoringSince ? time : 0)))
+    : restoringSince;
+  // guard: write-outdated-paused-manifest
+  if (inPlaceAt > file.pausedAtSeconds + pauseSlackSeconds) return undefined;
+  return file.content.pod;
 }
 
 /** Returns the container with that name. If the Pod has only one container, returns it whatever its name, which may have a typo. */

@@ -11,21 +11,23 @@ import { isPodEdited } from "../changes/applied-pods";
 import { flagValues } from "../changes/flag-rules";
 import { mainContainer, manifestPod, pausedPod } from "../changes/live-pod";
 import { type FileNode, isWorking } from "../files/components";
-import type { Difference } from "./difference";
+import { type Difference, isVersionChange } from "./difference";
 import { isFatal } from "./faults";
 import { repairPod } from "./partial-repair";
 import { stakeOf } from "./stakes";
 
 /**
- * Returns the manifest that an interrupted run has paused, without the settings that are wrong for certain. Nothing shows any more
- * whether the others worked, so it goes back in place, where the next plan can tell.
+ * Returns the manifest that an interrupted run has paused, with the declared version and without the settings that are wrong for certain.
+ * Nothing shows any more whether the others worked, so it goes back in place, where the next plan can tell.
  */
 // guard: revert-paused-change
 export function beforePause(difference: Difference, applied: LastApplied | undefined): JsonObject | undefined {
   const { at, subject: pod } = difference;
   const [paused, declared = {}] = [pausedPod(at.node, pod), at.declared.staticPods[pod]];
   if (paused === undefined || isPodEdited(applied?.[at.node.node]?.[pod], paused, declared)) return undefined;
-  const faults = podChanges(paused, declared).filter((change) => isFatal(change, difference));
+  const faults = podChanges(paused, declared).filter(
+    (change) => isVersionChange(change) || isFatal(change, difference),
+  );
   return repairPod(paused, declared, faults);
 }
 

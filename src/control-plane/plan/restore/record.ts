@@ -11,7 +11,7 @@ import { answered, clusterHeldBy, revisionHeldBy } from "../../../etcd/observati
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { hasUsableData } from "../../../etcd/plan/restore/held-data";
 import { type ObservedNode, valueIn } from "../../../nodes/observation";
-import { type RestoreRecord, recordText } from "../../../nodes/restore-record";
+import { openedAt, type RestoreRecord, recordText } from "../../../nodes/restore-record";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { PassFacts } from "../holds/facts";
 import { type Hold, noHold } from "../holds/hold";
@@ -51,7 +51,13 @@ export function withRestoreRecord(plan: Plan, facts: PassFacts, operator = "an o
   const restore = openedRestore(etcd);
   if (input !== undefined && restore !== undefined && isRestoring(plan, input, last)) {
     const own = last?.name === restore.name ? last : undefined;
-    const begun = own ?? { operator: recordText(operator), startedAtSeconds: nowSeconds, writtenAtSeconds: 0 };
+    const earlier = last !== undefined && last.phase !== "ended" && { openedAtSeconds: openedAt(last) };
+    const begun = own ?? {
+      operator: recordText(operator),
+      startedAtSeconds: nowSeconds,
+      writtenAtSeconds: 0,
+      ...earlier,
+    };
     const record = { ...begun, ...describeRestore(etcd, restore, input, last) };
     return write(isDone && record.phase === "joining" ? { ...record, phase: "ended" } : record);
   }
