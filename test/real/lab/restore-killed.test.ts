@@ -22,16 +22,19 @@ describe("a restore of three kubeadm nodes with a replaced CA", function () {
 
   async function runWithNewCas(): Promise<void> {
     const [first] = lab.hosts;
+    // kubeadm gives this file a tighter mode at init than at join, and `up` would keep that as a working change.
+    const modes = await onAll(`stat -c %a ${pki}/sa.pub`);
     await onAll(`rm -r ${pki} /etc/kubernetes/*.conf /var/lib/kubelet/pki/kubelet-client-*`);
     const shared = await first.run(
       `for part in ca front-proxy-ca etcd-ca sa; do kubeadm init phase certs $part --kubernetes-version 1.33.0 >/dev/null; done; tar -C / -c ${pki.slice(1)} | base64`,
     );
-    for (const host of lab.hosts) {
+    for (const [index, host] of lab.hosts.entries()) {
       const flags = `--kubernetes-version 1.33.0 --apiserver-advertise-address ${host.address}`;
       await host.run(
         `base64 -d | tar -C / -x; kubeadm init phase certs all ${flags} && kubeadm init phase kubeconfig all ${flags}`,
         { input: shared },
       );
+      await host.run(`chmod ${modes[index].trim()} ${pki}/sa.pub`);
     }
     await onAll("pkill -KILL -x 'etcd|kube-apiserver|kube-scheduler|kube-controller'; systemctl restart kubelet");
     for (const host of lab.hosts)
