@@ -16,7 +16,7 @@ import { useS3 } from "../etcd/s3-server";
 import { StreamProcess, untilReached } from "../etcd/stream-site";
 import { contentInEtcd, contentOf, type EtcdGateway, WriteLoad } from "../etcd/write-load";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
-import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
+import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
 import { declareBackups } from "./restore-project";
 
@@ -116,7 +116,13 @@ describe(`backup stream on three kubeadm nodes under load (QUORATE_TEST_SEED=${t
     const { revision } = point.keys;
     point.close();
     expectSmallLoss(`kubeadm ${lab.version}`, load, revision, destroyedAtMs);
-    expectExit(await project.run("restore", "--stack", project.stack, "--identity", keyFile, "--yes"), 0);
+    // The first member starts alone and empty, and its API server fills it. A restore discards those writes only with consent.
+    const namespaces = () => contentInEtcd(gatewayOf(lab.hosts[0] as LabHost, agent), 0, "/registry/namespaces/");
+    await waitUntil("etcd is filled again", async () => "/registry/namespaces/kube-system" in (await namespaces()));
+    const restore = ["restore", "--stack", project.stack, "--identity", keyFile, "--yes"];
+    const refusal = expectExit(await project.run(...restore), 3);
+    const risk = /--accept (discard-data-\w+)/.exec(refusal)?.[1] ?? expect.fail(refusal);
+    expectExit(await project.run(...restore, "--accept", risk), 0);
     await lab.waitHealthy();
     expect(await contentInEtcd(otherGateway(), 0, load.prefix)).to.deep.equal(load.contentAt(revision));
   });
