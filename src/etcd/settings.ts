@@ -3,7 +3,7 @@
 import type { JsonObject } from "../core/json";
 import { memoized } from "../core/memoized";
 import { includesUrl } from "../core/url";
-import { manifestFileName } from "../nodes/declaration";
+import { manifestFileName, pausedDirectoryOf } from "../nodes/declaration";
 import { etcdContainer } from "../nodes/etcd/pod";
 import type { EtcdDeclaration } from "./declaration";
 import type { EtcdWriter } from "./declared-fields";
@@ -103,10 +103,7 @@ export function withPodManifests(
   const fileName = manifestFileName(pod);
   return {
     ...settings,
-    podManifests: [
-      `${controlPlane.manifestDirectory}/${fileName}`,
-      `${controlPlane.archiveDirectory}/paused/${fileName}`,
-    ],
+    podManifests: [`${controlPlane.manifestDirectory}/${fileName}`, `${pausedDirectoryOf(controlPlane)}/${fileName}`],
   };
 }
 

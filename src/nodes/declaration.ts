@@ -207,6 +207,11 @@ export function manifestFileName(podName: string): string {
   return `${podName}.yaml`;
 }
 
+/** Returns the directory to which a run moves a manifest, so that the kubelet stops its pod. */
+export function pausedDirectoryOf({ archiveDirectory }: { readonly archiveDirectory: string }): string {
+  return `${archiveDirectory}/paused`;
+}
+
 /** The file name prefix of a manifest that is being written. The kubelet ignores files that start with a dot. */
 export const stagedFilePrefix = ".quorate-staged.";
 

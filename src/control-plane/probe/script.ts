@@ -8,8 +8,7 @@ import { renderTemplate } from "../../core/template";
 import { smallDatabaseBytes } from "../../etcd/database-size";
 import type { EtcdInstallation } from "../../etcd/installation";
 import { etcdDataDirectories, etcdSections, etcdWalDirectory } from "../../etcd/probe/script";
-import { pausedDirectoryOf } from "../../etcd/steps/manifests";
-import { stagedFilePrefix } from "../../nodes/declaration";
+import { pausedDirectoryOf, stagedFilePrefix } from "../../nodes/declaration";
 import {
   type DiagnosticName,
   diagnosticNames,

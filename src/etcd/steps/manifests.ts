@@ -2,7 +2,7 @@
 // of the manifest directory, so that the kubelet does not run its pod.
 
 import type { JsonObject } from "../../core/json";
-import { manifestFileName } from "../../nodes/declaration";
+import { manifestFileName, pausedDirectoryOf } from "../../nodes/declaration";
 import type { EtcdPlanInput } from "../planning";
 import { podNameOf } from "../runners";
 import type { EtcdManifestLocation } from "../runners/runner-kind";
@@ -19,11 +19,6 @@ export type ManifestMove =
   | { readonly kind: "install"; readonly place: EtcdManifestLocation }
   /** Stops a pod whose manifest was removed. The kubelet normally stops it. If the kubelet is not running, the step's script does. */
   | { readonly kind: "end"; readonly program: string };
-
-/** Returns the directory for paused manifests. */
-export function pausedDirectoryOf({ archiveDirectory }: Pick<EtcdPlanInput, "archiveDirectory">): string {
-  return `${archiveDirectory}/paused`;
-}
 
 /** Returns the location of etcd's manifest, or undefined if etcd is not a static pod. */
 export function manifestLocationOf(input: EtcdPlanInput): EtcdManifestLocation | undefined {

@@ -3,10 +3,10 @@
 import { basename } from "node:path";
 import { onNode } from "../../core/disturbance";
 import { noOutputExpected } from "../../core/step-kind";
+import { pausedDirectoryOf } from "../../nodes/declaration";
 import type { EtcdWriter } from "../declared-fields";
 import type { Planning } from "../planning";
 import { writersOf } from "../settings";
-import { pausedDirectoryOf } from "./manifests";
 import { changeOwnNode, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 
 export function stopWriters(planning: Planning, node: string) {

@@ -16,7 +16,7 @@ import { requireAccepted } from "../../core/consent/require";
 import { blockedError, hostUnreachableError, inputError, isRecoveryError } from "../../core/errors";
 import { peerUrlsOf } from "../../etcd/membership";
 import { memberGoneRisk } from "../../etcd/plan/restore/member-risks";
-import { pausedDirectoryOf } from "../../etcd/steps/manifests";
+import { pausedDirectoryOf } from "../../nodes/declaration";
 import { observedNode } from "../../nodes/observation";
 import { refuseLeftOutMembers } from "../../project/capture/health";
 import { type Environment, sourceConsents } from "../backup/source";
