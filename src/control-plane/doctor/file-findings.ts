@@ -53,10 +53,10 @@ export function findFileFaults(
       const isHarmful = drift.kind === "file-differs" && drift.changes.some(isMembershipChange);
       const cause = `${describeFileDrift(drift)}${keys.length === 0 ? "" : ` at ${keys.join(", ")}`}`;
       const hasPods = Object.keys(controlPlane.nodes[drift.node]?.staticPods ?? {}).length > 0;
-      const nextStep = isMissingInput(drift)
-        ? missingInputStep(drift, hasPods)
-        : nextStepFor(drift, isDamaged || isHarmful || ownCauses.length > 0);
-      return [{ ...driftFinding(drift), cause, nextStep }];
+      const finding = { ...driftFinding(drift), cause };
+      if (isMissingInput(drift))
+        return [{ ...finding, kind: "file-gone", code: "file-gone", nextStep: missingInputStep(drift, hasPods) }];
+      return [{ ...finding, nextStep: nextStepFor(drift, isDamaged || isHarmful || ownCauses.length > 0) }];
     });
   const programs = brokenServerFaults(observations).filter(
     ({ where, path }) => ![...causes, ...faults].some((other) => other.where === where && other.path === path),

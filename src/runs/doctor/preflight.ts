@@ -16,9 +16,12 @@ export function preflightSections(): ObserveOptions {
 
 /** Returns the risks. A file or component that is already broken is left to its cause, because it is no longer only a risk. */
 export function newRisks({ observations, causes, manifestDirectory }: ExaminedCluster): readonly Finding[] {
-  const isBroken = ({ where, about, code }: Finding): boolean =>
-    (code === "file-gone" || code === "image-gone") &&
-    causes.some((cause) => cause.severity === "fault" && cause.where === where && cause.about === about);
+  // A component whose file is gone still runs, so its other risks count.
+  const covers = (cause: Finding, { about, path }: Finding): boolean =>
+    cause.code === "file-gone" ? cause.path === path : cause.about === about;
+  const isBroken = (risk: Finding): boolean =>
+    (risk.code === "file-gone" || risk.code === "image-gone") &&
+    causes.some((cause) => cause.severity === "fault" && cause.where === risk.where && covers(cause, risk));
   const risks = findRisks(observations, manifestDirectory).filter((risk) => !isBroken(risk));
   return withoutResetEffects(risks, observations);
 }

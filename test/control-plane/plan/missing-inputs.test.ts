@@ -150,7 +150,9 @@ describe("an undeclared input that is gone", function () {
       const node = observed("cp-1", pods, { clues: { files: seen([{ path, kind: "missing" }]) } });
       const nodes = mapValues(controlPlane.nodes, (own) => (hasProject ? own : { ...own, staticPods: {} }));
       const faults = findFileFaults({ ...controlPlane, nodes }, [node]);
-      expect(faults.map((fault) => fault.path)).to.deep.equal([path]);
+      expect(faults.map((fault) => [fault.kind, fault.code, fault.path])).to.deep.equal([
+        ["file-gone", "file-gone", path],
+      ]);
       expect(String(faults[0].nextStep).includes("quorate up")).to.equal(hasProject);
     });
 });

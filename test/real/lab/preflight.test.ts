@@ -59,7 +59,7 @@ describe("doctor --preflight on three kubeadm nodes", function () {
 
   it("names several risks at once, and none after their next steps", async () => {
     const otherKey = randomBytes(32).toString("base64");
-    const images = await host(1).run("ctr -n k8s.io images ls -q 2>/dev/null | grep -E '/(pause|kube-scheduler):'");
+    const images = await host(1).run("ctr -n k8s.io images ls -q 2>/dev/null | grep -E '/(pause|kube-apiserver):'");
     const gone = images.trim().split("\n").join(" ");
     await host(0).run("systemctl disable --quiet kubelet haproxy");
     await host(0).run(
