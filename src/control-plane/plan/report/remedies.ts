@@ -32,7 +32,7 @@ const certificateSymptoms = [
 const generalSymptoms = ["etcd-member", "pod-not-running", "pod-failing", "api-check-failed", "node-unregistered"];
 
 /** Without the cluster's data, a started service could boot an empty etcd, and a captured file could be another cluster's. */
-const dataSymptoms = [...generalSymptoms, "service-not-running", "file-differs", "file-missing"];
+const dataSymptoms = [...generalSymptoms, "service-not-running", "file-differs", "file-missing", "file-gone"];
 
 /** Changes only the advice and the order of the blockers. Every refusal stays. */
 export function reconcileRemedies(plan: Plan, facts: Facts): Plan {
