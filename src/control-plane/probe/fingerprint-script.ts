@@ -3,6 +3,7 @@
 import { scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
 import { etcdDataDirectories, etcdWalDirectory, memberVariables } from "../../etcd/probe/script";
+import { pausedDirectoryOf } from "../../nodes/declaration";
 import { undeclaredInputs } from "../../nodes/files/inputs";
 import { filesVariables } from "../../nodes/probe/files-request";
 import { type ControlPlaneDeclaration, observesCertificates } from "../declaration";
@@ -20,6 +21,7 @@ export function fingerprintScripts(
   const variables = {
     manifestDirectory: controlPlane.manifestDirectory,
     archiveDirectory: controlPlane.archiveDirectory,
+    pausedDirectory: pausedDirectoryOf(controlPlane),
     hasCertificates: observesCertificates(controlPlane, node),
     declaredFiles: [filesRequestOf(controlPlane, node) ?? []]
       .flat()

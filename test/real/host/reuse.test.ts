@@ -146,6 +146,8 @@ describe("an observation that reuses sections", function () {
     );
     await check.expectNoticed("etcd-snapshots", () => sh("echo damage >>snapshots/a.db"));
     await check.expectNoticed("etcd-definition", () => write("archive/paused/etcd.yaml", JSON.stringify(pod("etcd"))));
+    for (const command of ["echo {} >archive/paused/kube-apiserver.yaml", "echo [ >archive/paused/kube-apiserver.yaml"])
+      await check.expectNoticed("manifests", () => sh(command));
     await check.expectNoticed("host", () => write("unit", "LoadState=loaded\nActiveState=failed\n"));
   });
 
