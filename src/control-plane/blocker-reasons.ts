@@ -25,7 +25,8 @@ export const controlPlaneReasons = {
   "observation-pending": {
     meaning:
       "A component started less than a minute ago, and has not shown yet that it works. The node counts as neither healthy nor broken.",
-    cause: "The kubelet, the API server, the scheduler or the controller manager was restarted, or keeps restarting.",
+    cause:
+      "The kubelet, the API server, the scheduler, the controller manager or etcd was restarted, or keeps restarting. Or etcd's certificates were just renewed.",
     act: "Run the command again in a minute; `up` waits by itself. If the code stays, find out why the component keeps restarting.",
   },
   "shell-not-permitted": {

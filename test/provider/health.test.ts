@@ -130,6 +130,51 @@ describe("the health of a control plane under Pulumi", () => {
     });
   });
 
+  describe("when a link between etcd members has just failed", () => {
+    const tlsErrors = (peerId: string, ...ages: number[]) => ({
+      events: ages.map((ageSeconds) => {
+        const error = "remote error: tls: bad certificate";
+        return { kind: "peer-unreachable", ageSeconds, peerId, error, text: error };
+      }),
+    });
+    const justStarted = () => ({
+      uptimeSeconds: 5,
+      values: { peers: [{ id: "other", isActive: true, disconnects: 0, sendFailures: 0 }] },
+    });
+    /** Runs `up`. In each check, cp-0 shows the next of these metrics about cp-1, and then stays at the last. */
+    const upWith = async (...script: ((peerId: string) => object)[]) => {
+      let peerId = "";
+      let checks = 0;
+      cluster = await openCluster(withEtcd, undefined, (seen, wish) => {
+        if (seen.node === "cp-1") peerId = seen.etcd?.value.status.value?.memberId ?? peerId;
+        if (wish?.withClues !== true) return seen;
+        const own = seen.node === "cp-0" ? script[Math.min(checks++, script.length - 1)](peerId) : {};
+        return {
+          ...seen,
+          clues: { ...seen.clues, metrics: { kind: "seen", value: { uptimeSeconds: 3600, events: [], ...own } } },
+        };
+      });
+      return { reasons: await cluster.pulumi.up(), checks };
+    };
+
+    for (const [name, doubt] of Object.entries({ "a TLS error": (id) => tlsErrors(id, 2), "a start": justStarted })) {
+      it(`is in sync once the link works after ${name}`, async () => {
+        expect(await upWith(doubt, doubt, (id) => tlsErrors(id, 13))).to.deep.equal({ reasons: [], checks: 3 });
+      });
+
+      it(`reports a link that keeps failing after ${name} [guard: all-clear-before-link-evidence]`, async () => {
+        const { reasons } = await upWith(doubt, (id) => tlsErrors(id, 2, 7, 12));
+        expect(reasons.join()).to.contain("(etcd-peer-unreachable)");
+      });
+    }
+
+    it("is not in sync if the doubt stays", async () => {
+      const { reasons } = await upWith((id) => tlsErrors(id, 2));
+      expect(reasons).to.have.length(1);
+      expect(reasons[0]).to.contain("etcd on cp-1 is not verified yet: cp-0 has just logged a TLS error");
+    });
+  });
+
   it("reports the fault of an undeclared scheduler, unless its node is ignored", async () => {
     const nodes = mapValues(bare.nodes, (node) => ({ ...node, staticPods: {} }));
     const { pulumi, inject } = await adopt({ ...bare, nodes });

@@ -7,6 +7,9 @@ import { clusterIdOf, eventsOf, memberIdOf, settledSeconds } from "./member";
 /** A failure that still exists was logged within this time. */
 const lastReportSeconds = 12;
 
+/** etcd checks a healthy peer only every 30 s, so a link that fails since a start has recurring errors after this time. */
+const firstReportsSeconds = 45;
+
 /** A read or handshake that times out does not count: a member that is short of CPU causes it too. */
 const networkError = /dial tcp|no route to host|network is unreachable|no such host/;
 export const tlsError = /x509:|tls: |HTTP response to HTTPS client/;
@@ -20,26 +23,46 @@ export interface BrokenLink {
 }
 
 export function brokenLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[] {
-  const running = nodes.filter(({ clues }) => (clues.metrics?.uptimeSeconds ?? 0) >= settledSeconds);
+  return linksAmong(nodes, settledSeconds).flatMap(({ from, to }) => {
+    const error = recurringError(from, to);
+    const isBroken = error !== undefined || (isDisconnected(from, to) && isDisconnected(to, from));
+    return isBroken ? [{ from, to, error }] : [];
+  });
+}
+
+/** Returns the links that show a failure, even if it is too early after a start or a renewal to call them broken. */
+export function doubtfulLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[] {
+  return linksAmong(nodes, 0).flatMap(({ from, to }) => {
+    const recent = failuresSinceStart(from, to).filter(({ ageSeconds }) => ageSeconds <= lastReportSeconds);
+    const error = recent.find((failure) => tlsError.test(failure.error))?.error;
+    const isNew = Math.min(uptimeOf(from), uptimeOf(to)) < firstReportsSeconds;
+    // etcd lists a peer only once it has connected, and old versions list none.
+    const active = from.clues.metrics?.values?.peers.filter(({ isActive }) => isActive) ?? [];
+    const isInactive = active.length > 0 && !active.some(({ id }) => id === memberIdOf(to));
+    return error !== undefined || (isNew && isInactive) ? [{ from, to, error }] : [];
+  });
+}
+
+const uptimeOf = ({ clues }: NodeFacts): number => clues.metrics?.uptimeSeconds ?? -1;
+
+function linksAmong(nodes: readonly NodeFacts[], uptimeSecondsMin: number): readonly Omit<BrokenLink, "error">[] {
+  const running = nodes.filter((node) => uptimeOf(node) >= uptimeSecondsMin);
   return running.flatMap((from) =>
-    running
-      .filter((to) => to !== from && clusterIdOf(to) === clusterIdOf(from))
-      .flatMap((to) => {
-        const error = recurringError(from, to);
-        const isBroken = error !== undefined || (isDisconnected(from, to) && isDisconnected(to, from));
-        return isBroken ? [{ from, to, error }] : [];
-      }),
+    running.filter((to) => to !== from && clusterIdOf(to) === clusterIdOf(from)).map((to) => ({ from, to })),
+  );
+}
+
+function failuresSinceStart(from: NodeFacts, to: NodeFacts) {
+  return eventsOf(from, "peer-unreachable").filter(
+    ({ peerId, ageSeconds }) => peerId === memberIdOf(to) && ageSeconds < uptimeOf(to),
   );
 }
 
 function recurringError(from: NodeFacts, to: NodeFacts): string | undefined {
-  const uptimeSeconds = to.clues.metrics?.uptimeSeconds ?? 0;
-  const isCurrent = (error: string, ageSeconds: number): boolean =>
-    networkError.test(error) ||
-    (tlsError.test(error) && ![from, to].some((node) => wasRenewedWithin(node, ageSeconds)));
-  const failures = eventsOf(from, "peer-unreachable").filter(
-    ({ peerId, ageSeconds, error }) =>
-      peerId === memberIdOf(to) && ageSeconds < uptimeSeconds && isCurrent(error, ageSeconds),
+  const failures = failuresSinceStart(from, to).filter(
+    ({ ageSeconds, error }) =>
+      networkError.test(error) ||
+      (tlsError.test(error) && ![from, to].some((node) => wasRenewedWithin(node, ageSeconds))),
   );
   const [newest] = failures;
   if (newest === undefined || newest.ageSeconds > lastReportSeconds) return undefined;

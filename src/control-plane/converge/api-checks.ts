@@ -110,7 +110,7 @@ export class ApiWait {
   }
 
   /** Returns the wait, or undefined if all checks pass or the wait has timed out. */
-  next({ drifts, blockers }: Plan, hasChanged: boolean): TransientWait | undefined {
+  next({ drifts, blockers }: Pick<Plan, "drifts" | "blockers">, hasChanged: boolean): TransientWait | undefined {
     const failed = drifts.find((drift) => drift.kind === "api-check-failed");
     const pending = blockers.find(({ reason }) => reason === pendingCode);
     const wait =

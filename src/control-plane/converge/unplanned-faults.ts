@@ -42,7 +42,7 @@ const unobservedCodes = ["etcd-access-denied", "etcd-authentication-on", "etcd-t
 
 export interface UnplannedFaults {
   readonly findings: readonly Finding[];
-  /** One blocker for each node that timed out. Such a node may have a fault that was not seen. */
+  /** One blocker for each node that timed out or is not verified yet. Such a node may have a fault that was not seen. */
   readonly blockers: readonly Blocker[];
 }
 
@@ -55,13 +55,16 @@ export async function findUnplannedFaults(last: LastPlan, observe: ObserveNodes)
   const isAddOn = ({ where, about = "host" }: Finding): boolean =>
     !coreComponents.includes(about) && last.podNames[where]?.includes(about) !== true;
   const isUnobserved = (code = ""): boolean => last.controlPlane.etcd === undefined && unobservedCodes.includes(code);
-  const { examined, livePlan } = await examine(last, observe);
+  const { examined, livePlan, pendingLinks } = await examine(last, observe);
   return {
     findings: examined
       .filter(({ kind, severity, code }) => kind === slowCrashKind || (severity === "fault" && code !== pendingCode))
       .filter((finding) => !isIntended(finding, last))
       .map((finding) => (isAddOn(finding) || isUnobserved(finding.code) ? { ...finding, severity: "note" } : finding)),
-    blockers: timeoutBlockers(livePlan, last),
+    blockers: [
+      ...timeoutBlockers(livePlan, last),
+      ...pendingLinks.filter((blocker) => !isIntended({ ...blockerFinding(blocker), about: "etcd" }, last)),
+    ],
   };
 }
 
@@ -95,11 +98,12 @@ async function examine({ controlPlane: declared, history }: LastPlan, observe: O
       ? advice`run ${quorate("doctor")} to see the state of the members`
       : setKey("etcd", declarable);
   const counts = ({ code }: Finding): boolean => !isInconclusiveCode(code);
-  const { findings, livePlan } = diagnoseNodes(live, observations, { etcdNextStep, history, counts });
+  const { findings, livePlan, pendingLinks } = diagnoseNodes(live, observations, { etcdNextStep, history, counts });
   const files = findFileFaults(live, observations, findings).filter(({ kind }) => kind !== "file-pending");
   const unlisted =
     declarable === undefined ? [] : unlistedNodes({ controlPlane: watched, observations }).map(notAMember);
-  return { examined: withPlanAdvice([...findings, ...unlisted, ...files], observations, livePlan), livePlan };
+  const examined = withPlanAdvice([...findings, ...unlisted, ...files], observations, livePlan);
+  return { examined, livePlan, pendingLinks };
 }
 
 async function observeWithDiagnostics(declared: ControlPlaneDeclaration, observe: ObserveNodes) {

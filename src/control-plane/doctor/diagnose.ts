@@ -9,7 +9,7 @@ import { knownFields } from "../../core/known-fields";
 import { findCrashingPods } from "../../nodes/api/pending";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import { noteSlowCrashes } from "../../nodes/previous-crash";
-import type { Plan } from "../control-plane-plan";
+import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { ControlPlaneWithRoles } from "../discover/roles";
 import { knownCas } from "../plan/certificates/declared-credentials";
@@ -18,8 +18,9 @@ import type { History } from "../plan/history";
 import { withoutResetEffects } from "../plan/machines/reset-node";
 import { withoutSymptomRemedies } from "../plan/report/remedies";
 import { isWait } from "../step";
-import { findFaults } from "./findings";
+import { blockerFinding, findFaults } from "./findings";
 import { planLive } from "./live-plan";
+import { pendingLinkBlockers } from "./pending-links";
 import { isOutdated, isRepaired, isRewritten, runUp, withRepairAdvice } from "./repaired-causes";
 
 interface DiagnosisOptions {
@@ -37,6 +38,8 @@ interface Diagnosis {
   readonly symptoms: readonly Finding[];
   /** The causes, each with the symptoms that it explains. They are followed by the symptoms that pass `counts` and have no known cause. */
   readonly findings: readonly Finding[];
+  /** The etcd members whose links are not verified yet. `symptoms` has them too. */
+  readonly pendingLinks: readonly Blocker[];
 }
 
 /** Finds the faults on the observed nodes and their causes. Causes are found only in observations that include diagnostics. */
@@ -63,7 +66,13 @@ export function diagnoseNodes(
     ? []
     : newCaFindings(observed, Object.keys(knownCas(controlPlane, history?.lastAuthorities)));
   const all = [...foldUnderReplacedCa(findings).filter(isOpen), ...newCa, ...observed.flatMap(noteSlowCrashes)];
-  return { livePlan, symptoms: symptoms.filter(isOpen), findings: withoutResetEffects(all, observations) };
+  const pendingLinks = pendingLinkBlockers(observed, [...symptoms, ...findings], controlPlane.manifestDirectory);
+  return {
+    livePlan,
+    symptoms: [...symptoms.filter(isOpen), ...pendingLinks.map(blockerFinding)],
+    findings: withoutResetEffects(all, observations),
+    pendingLinks,
+  };
 }
 
 /** Gives doctor's findings the codes and the advice that a preview has. `declaredPlan` is the plan of `up`, if there is a stack. */

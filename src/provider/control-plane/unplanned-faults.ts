@@ -1,7 +1,7 @@
 // Checks what the declaration of a whole control plane does not cover.
 
 import { systemClock } from "../../adapters/system-clock";
-import { reusingApiChecks } from "../../control-plane/converge/api-checks";
+import { ApiWait, reusingApiChecks } from "../../control-plane/converge/api-checks";
 import type { ObserveNodes } from "../../control-plane/converge/discover";
 import { ProbeRetries } from "../../control-plane/converge/probe-retries";
 import { observeAll } from "../../control-plane/converge/round";
@@ -45,11 +45,17 @@ export async function checkBeyondPlan(
   };
 }
 
-/** Retries a node that times out, as the repair loop does. */
+const pollMs = 3000;
+
+/** Retries a node that times out, and waits for one that is not verified yet, as the repair loop does. */
 async function examine(openNodes: OpenNodes, last: LastPlan, context: ResourceContext): Promise<UnplannedFaults> {
   const retries = new ProbeRetries(probeTimeoutOf(last.controlPlane), systemClock());
+  // Simulated nodes bring their own clock.
+  let clock = systemClock();
+  const wait = new ApiWait({ nowMs: () => clock.nowMs(), sleep: (ms) => clock.sleep(ms) });
   const observe: ObserveNodes = (asked, wish) =>
-    withNodes(openNodes, asked, context, ({ nodes }) => {
+    withNodes(openNodes, asked, context, ({ nodes, ...opened }) => {
+      clock = opened.clock;
       const patient: Parameters<typeof observeAll>[1] = {
         observe: (node, options) => nodes.observe(node, { ...options, timeoutSeconds: retries.timeoutFor(node) }),
         ...reusingApiChecks(nodes, last.plan, (node) => retries.timeoutFor(node)),
@@ -58,8 +64,11 @@ async function examine(openNodes: OpenNodes, last: LastPlan, context: ResourceCo
     });
   for (;;) {
     const found = await findUnplannedFaults(last, observe);
-    const retry = context.isCancelled() ? undefined : retries.escalate(found);
-    if (retry === undefined) return found;
-    await context.status(retry.message);
+    if (context.isCancelled()) return found;
+    const retry = retries.escalate(found);
+    const next = retry ?? wait.next({ drifts: [], blockers: found.blockers }, false);
+    if (next === undefined) return found;
+    await context.status(next.message);
+    if (retry === undefined) await clock.sleep(pollMs);
   }
 }
