@@ -38,9 +38,6 @@ export function groupUnderCauses(
   const ordered = sorted.map(({ finding }) => finding);
   const explained = new Map<Finding, Finding[]>(ordered.map((finding) => [finding, []]));
   const unexplained: Finding[] = [];
-  // In a fork, the rejected members may be the ones with the newest data.
-  const isForked = symptoms.some(({ kind }) => kind === "etcd-forked");
-  const isRejectedByFork = ({ code }: Finding): boolean => isForked && code === "etcd-member-removed";
   for (const symptom of symptoms) {
     const pair = [symptom.path, symptom.path?.replace(/\.crt$/, ".key")];
     const isSameFile = ({ where, path }: Finding) => where === symptom.where && pair.includes(path);
@@ -59,9 +56,7 @@ export function groupUnderCauses(
   }
   const roots = ordered.map((finding): Finding => {
     const explains = (explained.get(finding) ?? []).map(({ cause }) => cause);
-    const nextStep = "keep its data, which may be the newest, and resolve the fork first (etcd-forked)";
-    const advised = isRejectedByFork(finding) ? { ...finding, nextStep } : finding;
-    return explains.length === 0 ? advised : { ...advised, explains: [...new Set(explains)] };
+    return explains.length === 0 ? finding : { ...finding, explains: [...new Set(explains)] };
   });
   const grouped = groupSymptoms(unexplained, nodes);
   const timeouts = grouped.filter(({ code }) => isInconclusiveCode(code));

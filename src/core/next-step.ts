@@ -57,7 +57,7 @@ const otherRunCodes = ["node-locked", "run-overtaken"];
 /** BOSH cannot reach the machines, so nothing else is known about them. */
 const machineCodes = ["agents-silent", "director-certificate-expired", "zone-down"];
 
-const dataCodes = ["node-reset", "etcd-quorum-lost", "etcd-forked", "etcd-revision-went-back"];
+const dataCodes = ["node-reset", "etcd-quorum-lost", "etcd-forked", "etcd-revision-went-back", "etcd-restore-source"];
 
 /** The refusals about the cluster's CAs and keys. */
 export const keyCodes = ["certificates-ca-replaced", "certificates-disputed", "certificates-lost", "key-file-lost"];
@@ -119,10 +119,9 @@ function stageOfRefusal(blocker: Refusal): Stage {
   if (reason === "node-unreachable") return "access";
   if (isInconclusiveCode(reason) || reason === shellDeniedCode) return "inconclusive";
   if (vagueCodes.includes(reason)) return "vague-refusal";
-  // A risk holds only its own change, so the repairs need not wait for the decision.
-  return actionsOf(blocker).some(({ kind }) => kind === "accept") && reason !== "several-nodes-down"
-    ? "consent"
-    : "refusal";
+  // Most risks hold only their own change, so the repairs need not wait for the decision.
+  const holdsAll = reason === "several-nodes-down" || reason.startsWith("restore-");
+  return actionsOf(blocker).some(({ kind }) => kind === "accept") && !holdsAll ? "consent" : "refusal";
 }
 
 function stageOfFault(finding: StoredFinding, hasRepair: boolean): Stage {

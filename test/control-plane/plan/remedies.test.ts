@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { Planner, planOnce } from "../../../src/control-plane/plan/planner";
-import { reconcileRemedies } from "../../../src/control-plane/plan/report/remedies";
+import { reconcileRemedies, withoutSymptomRemedies } from "../../../src/control-plane/plan/report/remedies";
 import { fault } from "../../../src/core/finding";
 import { chooseNextStep } from "../../../src/core/next-step";
 import { sudoNextStep } from "../../../src/nodes/sudo-failure";
@@ -35,6 +35,27 @@ describe("the advice when sudo fails", () => {
       expect(next.nextStep).to.equal(sudoNextStep);
       expect(JSON.stringify(blockers)).not.to.match(/retire|bring|restore/);
     });
+});
+
+describe("the advice for a member that its cluster rejects", () => {
+  const details = { about: "etcd", code: "etcd-member-removed", nextStep: "add it again as a new member" };
+  const findings = [fault("etcd-member-removed", "cp-1", "the cluster rejects this member", details)];
+  const refusal = (reason: string) => ({
+    reason,
+    where: "cp-0",
+    nextStep: "decide",
+    nextActions: [{ kind: "accept", ids: ["a"] }],
+  });
+
+  it("is withheld until it is clear which data to keep", () => {
+    const stepWith = (reason: string) => withoutSymptomRemedies(findings, [refusal(reason)])[0].nextStep;
+    const steps = ["etcd-forked", "etcd-restore-source", "node-locked"].map(stepWith);
+    expect(steps).to.deep.equal([undefined, undefined, details.nextStep]);
+  });
+
+  for (const reason of ["etcd-restore-source", "restore-other-cluster", "restore-settings-differ"])
+    it(`comes after a restore's refusal with ${reason}`, () =>
+      expect(chooseNextStep({ blockers: [refusal(reason)], findings }).code).to.equal(reason));
 });
 
 describe("the advice for lost data and replaced CAs", () => {

@@ -79,6 +79,21 @@ describe("an emptied etcd", () => {
     expect(restoring(unwritten).steps).not.to.be.empty;
   });
 
+  it("is not offered in the place of a newer snapshot, also if nothing was recorded", () => {
+    const source = { kind: "snapshot", file: "/b.db", sha256: "a".repeat(64), revision: 9000 };
+    const declared = declare(3, "systemd", { restore: { name: "night", source } });
+    const three = healthyViews(membership(nodeNames(3)), nodeNames(3));
+    const joiners = ["cp-1", "cp-2"].reduce((views, node) => change(views, node, wiped), three).slice(1);
+    const sourceComparison = {
+      snapshot: { revision: 9000, kubeSystem: { uid: oldUid } },
+      members: { "cp-0": { content: "foreign", hasSameClusterId: false } },
+    };
+    const views = [...viewsOf(emptied), ...joiners];
+    const { blockers } = planEtcd(planInput(declared, views, { history: { ...noHistory, sourceComparison } }));
+    expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-restore-source"]);
+    expect(JSON.stringify(blockers)).to.contain("--accept discard-data").and.not.to.contain("acceptCluster");
+  });
+
   it("is refused before the API server has written to it", () => {
     expect(plan([fields({ kubeSystem: {} })]).blockers[0]?.message).to.contain("no kube-system");
   });

@@ -31,8 +31,18 @@ const certificateSymptoms = [
 /** The kinds of finding that say only that a component does not work. */
 const generalSymptoms = ["etcd-member", "pod-not-running", "pod-failing", "api-check-failed", "node-unregistered"];
 
-/** Without the cluster's data, a started service could boot an empty etcd, and a captured file could be another cluster's. */
-const dataSymptoms = [...generalSymptoms, "service-not-running", "file-differs", "file-missing", "file-gone"];
+/**
+ * Without the cluster's data, a started service could boot an empty etcd, and a captured file could be another cluster's. A rejected member
+ * may be the one with the newest data.
+ */
+const dataSymptoms = [
+  ...generalSymptoms,
+  "service-not-running",
+  "file-differs",
+  "file-missing",
+  "file-gone",
+  "etcd-member-removed",
+];
 
 /** Changes only the advice and the order of the blockers. Every refusal stays. */
 export function reconcileRemedies(plan: Plan, facts: Facts): Plan {

@@ -28,15 +28,18 @@ export function sourceBlockers(planning: Planning, goal: RestoreGoal): readonly 
 /** Says how to keep the data. */
 function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message }: Discard): EtcdBlocker {
   const { node, relation, hasQuorum, isRefilled } = worst;
+  const { revision = 0, survivor } = describeSource(planning.input, goal.restore);
   if (relation === "newer" && !hasQuorum) {
-    const { revision = 0 } = describeSource(planning.input, goal.restore);
     const newer = restoreSources(planning).filter(
       (other) => other.kind !== "serving" && (other.revision ?? 0) > revision,
     );
     const where = goal.restore.source.node ?? goal.nodes[0] ?? "";
     if (newer.length > 0) return refuseSource(planning, where, message, adviseSources(planning, newer));
   }
-  if (hasQuorum && !isRefilled) return refuseSource(planning, node, message);
+  // Without a record, an emptied cluster is not known as such. So do not advise keeping an unverified one that is behind the snapshot.
+  const isBehind = survivor === undefined && (worst.revision ?? Infinity) < revision;
+  const mayBeEmptied = isRefilled || (isBehind && planning.assessment.quorum === undefined);
+  if (hasQuorum && !mayBeEmptied) return refuseSource(planning, node, message);
   const keep = advice`; to keep the data on ${node}, start etcd on the members that have it, or run ${quorate("restore", "--survivor", node)} if too few are left`;
   // A running member may serve no snapshot: a login with a password needs a quorum, for example.
   const canBeCompared =
