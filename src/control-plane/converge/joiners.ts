@@ -1,6 +1,7 @@
 // Tracks the etcd members that a run has added and started. A member that fails to join is left for the operator to fix, because
-// removing it and adding it again would fail in the same way.
+// removing it and adding it again would fail in the same way. It is only started again if the plan repairs its manifest.
 
+import { isEqualJson, type JsonValue } from "../../core/json";
 import { lastError } from "../../core/last-error";
 import { jsonLogMessage } from "../../core/shorten-message";
 import type { AssessedMember } from "../../etcd/assessment";
@@ -14,6 +15,8 @@ export class Joiners {
   private members: readonly AssessedMember[] = [];
   /** Node -> why the run gave up on its new member, or undefined while the member may still join. */
   private readonly started = new Map<string, string | undefined>();
+  /** Node -> the manifest with which its new member was started. */
+  private readonly manifests = new Map<string, JsonValue>();
 
   /** Reads the member states from the latest plan. A member that responds as a learner or voter has joined. */
   update(plan: Plan): void {
@@ -25,7 +28,17 @@ export class Joiners {
   /** Records a completed step. A member without a name in etcd's member list has been added but has never run. */
   note(step: EtcdStep): void {
     const isJoining = this.members.some(({ node, entry }) => node === step.node && entry?.name === "");
-    if (step.kind === "etcdStartMember" && isJoining) this.started.set(step.node, undefined);
+    if (step.kind !== "etcdStartMember" || !isJoining) return;
+    this.started.set(step.node, undefined);
+    this.manifests.set(step.node, step.manifest ?? null);
+  }
+
+  /** Checks whether the step stops or starts a new member in order to give it another manifest. */
+  isRepair({ kind, node }: EtcdStep, { etcd }: Plan): boolean {
+    const [first, second] = etcd?.chain ?? [];
+    const start = kind === "etcdStopMember" ? second : kind === "etcdStartMember" ? first : undefined;
+    if (start?.kind !== "etcdStartMember" || start.node !== node) return false;
+    return !isEqualJson(start.manifest ?? null, this.manifests.get(node) ?? null);
   }
 
   /** If the step would repeat a failed join, returns the node and the reason for refusing the step. */

@@ -128,7 +128,7 @@ function holdOutOfTurn(step: Step, { turns, plan }: RunFacts): RunHold | undefin
 // guard: hold-repeated-join
 function holdRepeatedJoin(step: Step, { joiners, observations, plan }: RunFacts): RunHold | undefined {
   const find = (candidate: Step | undefined) =>
-    candidate !== undefined && isEtcdStep(candidate) && !isWait(candidate)
+    candidate !== undefined && isEtcdStep(candidate) && !isWait(candidate) && !joiners.isRepair(candidate, plan)
       ? joiners.findRepeat(candidate, observations)
       : undefined;
   const repeat = find(step) ?? (step.kind === "etcdSaveSnapshot" ? find(plan.etcd?.chain[1]) : undefined);

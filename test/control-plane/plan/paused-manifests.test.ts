@@ -132,6 +132,16 @@ describe("a manifest that a run has paused", function () {
     await site.settles();
   });
 
+  it("is repaired in the same run if the new member then fails with it", async () => {
+    const site = await Site.adopted();
+    site.inject(withFlag(tls)(node));
+    site.inject(typo);
+    wipe(site);
+    await killAfterPause(site, "etcd");
+    await expectKept(site, "etcd", tls);
+    expect(site.live(node, "etcd")).not.to.contain("crtt");
+  });
+
   it("does not bring a mistyped data directory back", async () => {
     const site = await Site.adopted();
     site.inject(edited(node, "etcd", "dir=/var/lib/etcd", "dir=/var/lib/etcdd"));
