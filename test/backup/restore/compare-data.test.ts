@@ -143,6 +143,13 @@ describe("a restore over a member's data", () => {
     expect((await plan(allStopped(id(77), later), { history, accept })).replaces).to.equal(false);
   });
 
+  it("needs consent over a serving cluster if the file is not on this machine [guard: restore-unopened-over-serving-cluster]", async () => {
+    const more = { file: pathOf("only-on-a-node.db") };
+    await expectRisk(serving(), { more });
+    const wentBack = { ...history, lastRevision: later };
+    expect(await plan(serving(), { more, history: wentBack })).to.deep.include({ replaces: true, by: [] });
+  });
+
   it("starts stopped members although the declared snapshot is damaged", async () => {
     writeFileSync(pathOf("bad.db"), "damaged");
     expect(await plan(allStopped(), { history, more: { file: pathOf("bad.db") } })).to.deep.include({

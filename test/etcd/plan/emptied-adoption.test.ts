@@ -211,10 +211,10 @@ describe("a cluster without a recorded identity", () => {
     for (const result of [installed, restored, settled]) expect(result).to.deep.equal([[], uid]);
   });
 
-  it("is told to restore a backup if its only member has lost its files while it runs", () => {
-    const { blockers } = plan(oldState, [data({ isDeletedUnderProcess: true })]);
+  it("saves a snapshot if its only member has lost its files while it runs", () => {
+    const { steps, blockers } = plan(oldState, [data({ isDeletedUnderProcess: true })]);
     expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-quorum-would-be-lost"]);
-    expect(blockers[0]?.nextStep.toString()).to.contain("`quorate restore --roll-back`");
+    expect(steps.map(({ kind }) => kind)).to.deep.equal(["etcdSaveSnapshot"]);
   });
 
   it("needs it also if the earlier data was copied later", () => {

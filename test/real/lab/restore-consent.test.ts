@@ -99,6 +99,21 @@ describe("a restore that would discard data", function () {
     expect(await state()).to.equal("saved");
   });
 
+  it("rescues the data of members that all run on deleted files", async () => {
+    const site = await systemdProject(lab);
+    project = site;
+    expectExit(await site.up(), 0);
+    // etcd looks for its files every 30 s after its start.
+    await onAll("systemctl stop etcd");
+    await onAll("systemctl start --no-block etcd");
+    await waitUntil("etcd takes a write", () => put("last"));
+    await onAll("rm -rf /var/lib/etcd/member");
+    const refusal = expectExit(await site.up(), 3);
+    const [, command = expect.fail(refusal)] = /`quorate (restore [^`]*)`/.exec(refusal) ?? [];
+    expectExit(await site.run(...command.split(/\s+/), "-s", site.stack, "--yes"), 0);
+    expect(await state()).to.equal("last");
+  });
+
   it("keeps stopped members that another operator has restored, and resumes with the same ID once it is accepted", async () => {
     const site = await systemdProject(lab);
     project = site;

@@ -106,6 +106,10 @@ function relationOf(
   if (source.survivor !== undefined && mayBeForked(source.survivor, etcd)) return "unknown";
   // guard: restore-over-uncompared-data
   if (snapshot !== undefined && !(isSameId && isSameUid)) return "unknown";
+  // A snapshot that could not be opened may be any cluster's. Only the record can then show that a serving cluster has lost writes.
+  const isUnopened = snapshot === undefined && source.survivor === undefined;
+  // guard: restore-unopened-over-serving-cluster
+  if (isUnopened && etcd.read.kind === "seen" && revision >= (history.lastRevision ?? 0)) return "unknown";
   return "contained";
 }
 
