@@ -50,6 +50,17 @@ describe("the next step of a stack", function () {
     expect(advice).not.to.match(/retire|bring|quorate restore/);
   });
 
+  it("is the restore from the survivor of a fork, and doctor does not call the emptied member healthy", async () => {
+    const emptied = (node: string): Fault[] => [
+      { kind: "etcd-data-lost", node, state: "empty" },
+      { kind: "member-fault", node, fault: { kind: "etcd-killed", node } },
+    ];
+    const { next, results, advice } = await agreed(["cp-0", "cp-1"].flatMap(emptied));
+    expect(next.nextActions).to.deep.include({ kind: "restore", source: { kind: "survivor", node: "cp-2" } });
+    expect(advice).not.to.contain("add it again");
+    expect(results[0].nodes.map(({ health }) => health)).to.deep.equal(["partial", "partial", "partial"]);
+  });
+
   it("is the restore after a lost quorum, and doctor's finding has the blocker's code and actions", async () => {
     const { next, results } = await agreed([damaged("cp-1"), damaged("cp-2")], ["doctor", "preview", "up --yes"]);
     const [{ reason: code, nextStep, nextActions }] = results[1].blockers;

@@ -180,7 +180,8 @@ export async function diagnose(
     repair: plans.find(({ repair }) => repair !== undefined)?.repair,
     hasUnfinishedRestore: restoreNote !== "",
   });
-  const summary = doctorResult(observations, findings, seen, nodes.manifestDirectory, compare?.(observations));
+  const faults = { findings, symptoms: ofNodes.flatMap(({ symptoms }) => symptoms) };
+  const summary = doctorResult(observations, faults, seen, nodes.manifestDirectory, compare?.(observations));
   const result = {
     ...summary,
     findings: allWorded(summary.findings, audience).map(withoutSnippet),

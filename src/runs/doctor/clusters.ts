@@ -52,6 +52,8 @@ export interface ExaminedCluster {
   readonly hasEtcd: boolean;
   readonly service: Service | undefined;
   readonly causes: readonly Finding[];
+  /** All faults, also those that a cause on another node explains. */
+  readonly symptoms: readonly Finding[];
   /** The findings that are neither causes nor symptoms. */
   readonly remarks: readonly Finding[];
   /** The etcd settings that a stack would need to repair the cluster. */
@@ -100,7 +102,7 @@ async function examineDeclared(
   const history = { ...readHistory(), ...keys.found };
   const nextStep = advice`run ${quorate("preview")} to see the repair plan`;
   const live = { ...declared, nodes: watched.nodes, roles: rolesOf(declared) };
-  const { livePlan, causes } = findCauses(live, observed, nextStep, history);
+  const { livePlan, symptoms, causes } = findCauses(live, observed, nextStep, history);
   const files = findFileFaults(declared, observations, causes);
   const plan = hasFault([...causes, ...files])
     ? planOnce({
@@ -131,6 +133,7 @@ async function examineDeclared(
         .map(maskedAdvice),
       ...withoutSymptomRemedies(files, blockers).map(masked),
     ],
+    symptoms,
     planned: { blockers: blockers.map(maskedAdvice), repair: steps.every(isWait) ? undefined : runUp },
     remarks: [...reportEventsCluster(observations), ...disagreementNotes(declared, observations).map(masked)],
     checkRecovery: () => {
@@ -187,6 +190,7 @@ async function examineUndeclared(
     hasEtcd: etcd.kind !== "none",
     service: serviceOf(controlPlane, observations, livePlan),
     causes: withPlanAdvice(found, observations, livePlan),
+    symptoms,
     planned: { blockers, repair: isOfStack && found.some(isFault) ? seeRepairs : undefined },
     remarks: [...events, ...(areAllBare(observations) || isUnfinished ? [] : etcdNotAssessed(etcd, observations))],
     offers,

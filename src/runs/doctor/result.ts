@@ -40,7 +40,7 @@ export interface Comparison extends Pick<RunResult, "outdated"> {
 
 export function doctorResult(
   observations: readonly NodeObservation[],
-  findings: readonly Finding[],
+  { findings, symptoms }: Readonly<Record<"findings" | "symptoms", readonly Finding[]>>,
   seen: DeploymentDiagnosis | undefined,
   manifestDirectory: string,
   { outdated, notes }: Comparison = { notes: [] },
@@ -49,7 +49,7 @@ export function doctorResult(
   const examined = observations.map((observation) => {
     const { node } = observation;
     if (!isShellDenied(observation))
-      return { ...partOf(observation, findings), ...certificatesLeft(observation, manifestDirectory) };
+      return { ...partOf(observation, findings, symptoms), ...certificatesLeft(observation, manifestDirectory) };
     const instance = instances.find(({ name, isUnobserved }) => name === node && isUnobserved !== true);
     return instance === undefined ? unobservedNode(node) : byDirectorOnly(node, instance);
   });
@@ -122,7 +122,7 @@ function certificatesLeft(
   return { certificatesEndSeconds, certificatesDaysLeft: daysUntil(certificatesEndSeconds, nowSeconds) };
 }
 
-function partOf(observation: NodeObservation, findings: readonly Finding[]): ResultPart {
+function partOf(observation: NodeObservation, findings: readonly Finding[], symptoms: readonly Finding[]): ResultPart {
   const { node } = observation;
   if (isSudoFailure(observation)) return { name: node, health: "unknown", detail: "sudo failed" };
   if (isUnreachableNode(observation)) return { name: node, health: "down", detail: "unreachable" };
@@ -131,6 +131,10 @@ function partOf(observation: NodeObservation, findings: readonly Finding[]): Res
     return { name: node, health: "unknown", detail: "timed out" };
   if (own === 0 && findings.some(({ code, where }) => code === pendingCode && where === node))
     return { name: node, health: "unknown", detail: "not verified yet" };
+  const isExplained = ({ cause }: Finding): boolean =>
+    findings.some((finding) => isFault(finding) && finding.explains?.includes(cause));
+  if (own === 0 && symptoms.some((symptom) => symptom.where === node && isFault(symptom) && isExplained(symptom)))
+    return { name: node, health: "partial", detail: "affected by a problem below" };
   return own === 0
     ? { name: node, health: "up", detail: "" }
     : { name: node, health: "partial", detail: countText(own, "problem") };
