@@ -30,7 +30,8 @@ export function rescueLastCopy(planning: QuorumPlanning): PlanPart | undefined {
     return { steps: [], blockers: [refusal(advice`run ${restore} to restore revision ${stored.revision}`)] };
   }
   const reason = "only the running members still have the data";
-  const { backup, onNode } = snapshotsOnNodes(planning).find(({ backup }) => isRecent(backup)) ?? {};
+  const { backup, onNode } =
+    snapshotsOnNodes(planning, planning.quorum.clusterId).find(({ backup }) => isRecent(backup)) ?? {};
   const { steps, blockers } =
     backup === undefined || onNode === undefined
       ? saveOnOneOf(planning, members, reason)

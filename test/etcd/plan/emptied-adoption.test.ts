@@ -121,6 +121,7 @@ describe("an etcd without Kubernetes", () => {
     const copied = data({ createdAtSeconds: longAgo, directoryMarks: [78] });
     const restored = data({ directoryMarks: [78] });
     expect(refusals(history, [copied])).to.deep.equal([]);
+    expect(refusals(history, [data({ isDeletedUnderProcess: true })])).to.deep.equal(["etcd-quorum-would-be-lost"]);
     // An emptied cluster looks like this too, once all its members were replaced.
     expect(refusals(history, [restored])).to.deep.equal(["etcd-forked"]);
     expect(plan(history, [restored]).blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${clusterId}@78`);

@@ -125,7 +125,8 @@ function describeNamespace({ uid, createdAtSeconds }: KubeSystem): string {
   return `kube-system was created again${when}, with the UID ${uid}`;
 }
 
-function compareCreation({ history }: Facts, quorum: EtcdQuorum, recordedSeconds: number): string | undefined {
+function compareCreation(facts: Facts, quorum: EtcdQuorum, recordedSeconds: number): string | undefined {
+  const { history } = facts;
   if (quorum.clusterId !== history.lastClusterId && !quorum.isRestored) return undefined;
   const isLater = (seconds: number | undefined): seconds is number =>
     seconds !== undefined && seconds > recordedSeconds;
@@ -137,7 +138,7 @@ function compareCreation({ history }: Facts, quorum: EtcdQuorum, recordedSeconds
   // guard: trust-cluster-of-new-directories
   if (isLater(oldest))
     return `it may have started empty: no member's directory is older than ${toMinute(oldest)} UTC, but ${existed}`;
-  if (sharesMark(quorum.marks, history.lastMarks)) return undefined;
+  if (sharesMark(quorum.marks, history.lastMarks) || runsOnDeletedFiles(facts)) return undefined;
   // guard: trust-cluster-without-recorded-mark
   if (history.lastMarks !== undefined)
     return "it may have been emptied or restored: no member's write-ahead log is recognized as one of the stack's cluster";
@@ -145,6 +146,12 @@ function compareCreation({ history }: Facts, quorum: EtcdQuorum, recordedSeconds
   if (mayHaveStartedEmpty(quorum) && (quorum.createdAtSeconds ?? oldest) === undefined)
     return `it may have started empty: its log is purged and its directories have no creation time, but ${existed}`;
   return undefined;
+}
+
+/** No log is left to show a mark then. The plan only saves a snapshot. */
+function runsOnDeletedFiles({ etcd, views }: Facts): boolean {
+  const deleted = views.filter((view) => view.etcd.data.isDeletedUnderProcess).map(({ node }) => node);
+  return Object.keys(etcd.members).every((node) => deleted.includes(node));
 }
 
 /** Judges a cluster whose identity is not recorded. */
