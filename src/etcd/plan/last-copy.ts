@@ -1,50 +1,25 @@
-// Rescues the data of a cluster whose members all run on deleted files. It is gone as soon as they exit.
+// Advises on a cluster whose members all run on deleted files. Its data is gone as soon as they exit.
 
-import { advice, commandFor, quorate } from "../../core/advice";
-import { observedViews } from "../assessment";
+import { advice, quorate, scriptBelow } from "../../core/advice";
+import type { EtcdBlocker } from "../etcd-plan";
 import { keptMembers, type QuorumPlanning } from "../planning";
-import { collectSnapshot } from "../steps/collect-snapshot";
-import { blocker, firstNode, type PlanPart } from "./plan-part";
-import { saveOnOneOf } from "./preserve";
-import { snapshotsOnNodes } from "./restore/sources";
+import { blocker, firstNode } from "./plan-part";
 
-/** An older snapshot is from before this outage. */
-const ageSecondsMax = 300;
+/** A snapshot hangs, because it opens the database by its path again. etcd is frozen during the copy, so that no write tears it. */
+const copyOpenDatabase = [
+  "db=$(find /proc/[0-9]*/fd -lname '*/snap/db (deleted)' 2>/dev/null | head -n 1); pid=$(echo \"$db\" | cut -d/ -f3)",
+  'kill -STOP "$pid" && (umask 077; set -C; cat "$db" >/var/tmp/etcd-rescued.db); kill -CONT "$pid"',
+].join("\n");
 
-/** Saves a snapshot and copies it to this machine, then advises its restore. Returns undefined if a member may still have its files. */
-// guard: lose-last-running-copy
-export function rescueLastCopy(planning: QuorumPlanning): PlanPart | undefined {
+/** Returns undefined if a member may still have its files. */
+export function lastCopyBlocker(planning: QuorumPlanning): EtcdBlocker | undefined {
   const members = keptMembers(planning);
   if (members.length === 0 || members.some(({ state }) => state !== "wiped-running")) return undefined;
-  const { views, history } = planning.input;
-  const nowSeconds = Math.min(...observedViews(views).map(({ timeSeconds }) => timeSeconds));
-  const isRecent = ({ takenAtSeconds }: { readonly takenAtSeconds: number }): boolean =>
-    Math.abs(nowSeconds - takenAtSeconds) <= ageSecondsMax;
+  const restore = quorate("restore", "--snapshot", "etcd-rescued.db", "--roll-back");
+  const nextStep = advice`run these lines as root on one member now, copy the file to this machine, and run ${restore}; if etcd has exited, run ${quorate("restore", "--roll-back")} for the newest backup${scriptBelow(copyOpenDatabase)}`;
   const message = "every member's files were deleted, so the data is lost as soon as etcd exits";
-  const refusal = (nextStep: Parameters<typeof blocker>[3]) =>
-    blocker("etcd-quorum-would-be-lost", firstNode(planning), message, nextStep);
-
-  const [stored] = history.backups.filter(isRecent).toSorted((a, b) => b.revision - a.revision);
-  if (stored !== undefined) {
-    const restore = commandFor({ kind: "restore", source: { kind: "snapshot", file: stored.file }, rollBack: true });
-    return { steps: [], blockers: [refusal(advice`run ${restore} to restore revision ${stored.revision}`)] };
-  }
-  const reason = "only the running members still have the data";
-  const { backup, onNode } =
-    snapshotsOnNodes(planning, planning.quorum.clusterId).find(({ backup }) => isRecent(backup)) ?? {};
-  const { steps, blockers } =
-    backup === undefined || onNode === undefined
-      ? saveOnOneOf(planning, members, reason)
-      : {
-          steps: [
-            collectSnapshot(
-              planning,
-              onNode.node,
-              { path: onNode.path, sha256: backup.sha256, localFile: backup.file },
-              reason,
-            ),
-          ],
-          blockers: [],
-        };
-  return { steps, blockers: [...blockers, refusal(advice`run ${quorate("up", "--yes")} now, to save a snapshot`)] };
+  return {
+    ...blocker("etcd-quorum-would-be-lost", firstNode(planning), message, nextStep),
+    nextActions: [{ kind: "investigate" }],
+  };
 }

@@ -2,7 +2,7 @@
 
 import { basename } from "node:path";
 import { majorityOf } from "../../core/majority";
-import { type AssessedMember, type EtcdQuorum, observedViews } from "../assessment";
+import { type EtcdQuorum, observedViews } from "../assessment";
 import { restoreFileName } from "../cluster-id";
 import { openedRestore } from "../declaration";
 import { isSameId } from "../member-id";
@@ -35,10 +35,7 @@ export function withSnapshotFirst(
   // After a restore, the restore's source snapshot is enough for adding members. Destructive steps need a new snapshot, because the
   // restore raised the revision and the source snapshot does not include that change.
   const counts = (path: string) => isOwn(planning, path) || (!takesAway && isOrigin(planning, path));
-  const reason = "a verified snapshot must be stored on a healthy node before any destructive step";
-  const kept = hasFreshSnapshot(planning, target, counts)
-    ? nothing
-    : saveOnOneOf(planning, healthyVoters(planning, target), reason);
+  const kept = hasFreshSnapshot(planning, target, counts) ? nothing : save(planning, target);
   // If no snapshot can be saved, refuse only destructive steps. Other steps still run, so that after an interrupted replacement, the
   // member that was already removed can rejoin.
   // guard: remove-member-without-snapshot
@@ -52,10 +49,10 @@ export function withSnapshotFirst(
 }
 
 /** Saves a snapshot unless a node has a fresh one of this cluster. */
-export function keepSnapshot(planning: QuorumPlanning, reason: string, voters = healthyVoters(planning)): PlanPart {
+export function keepSnapshot(planning: QuorumPlanning, reason: string): PlanPart {
   return hasFreshSnapshot(planning, undefined, (path) => isOwn(planning, path))
     ? nothing
-    : saveOnOneOf(planning, voters, reason);
+    : save(planning, undefined, reason);
 }
 
 /**
@@ -66,8 +63,7 @@ export function keepEndangeredData(planning: QuorumPlanning): readonly EtcdStep[
   const wiped = planning.assessment.members.filter(({ state }) => state === "wiped-running");
   const voters = planning.quorum.members.filter(({ isLearner }) => !isLearner);
   if (voters.length - wiped.length >= majorityOf(voters.length)) return [];
-  const sources = [...healthyVoters(planning), ...wiped];
-  return keepSnapshot(planning, "too few members still have their data on disk", sources).steps;
+  return keepSnapshot(planning, "too few members still have their data on disk").steps;
 }
 
 function isOwn({ quorum }: QuorumPlanning, path: string): boolean {
@@ -94,8 +90,13 @@ function isOrigin(planning: QuorumPlanning, path: string): boolean {
   return isSameId(restoreGoal(planning, restore).clusterId, planning.quorum.clusterId);
 }
 
-/** Plans a snapshot on the first of these members that can store it, or returns a blocker. */
-export function saveOnOneOf(planning: QuorumPlanning, voters: readonly AssessedMember[], reason: string): PlanPart {
+/** Plans a snapshot on a node other than the target, or returns a blocker. */
+function save(
+  planning: QuorumPlanning,
+  target: string | undefined,
+  reason = "a verified snapshot must be stored on a healthy node before any destructive step",
+): PlanPart {
+  const voters = healthyVoters(planning, target);
   const toolless = voters.flatMap(({ node }) => snapshotToolBlocker(planning, node) ?? []);
   const equipped = voters.filter(({ node }) => !toolless.some(({ where }) => where === node));
   if (equipped.length === 0 && toolless.length > 0) return refuse(...toolless);

@@ -25,7 +25,7 @@ import { isDown } from "./assess/completeness";
 import { missingHashes } from "./assess/hash-need";
 import { type Chain, extendChain } from "./chain";
 import { diskFullBlocker } from "./disk-space";
-import { rescueLastCopy } from "./last-copy";
+import { lastCopyBlocker } from "./last-copy";
 import { installationBlocker } from "./members/add-blockers";
 import { isRefused, memberBlockers } from "./members/blockers";
 import {
@@ -49,8 +49,8 @@ import { copyAllVariants } from "./variants";
 /** Plans the repair of a cluster that has a quorum. */
 export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   const { quorum } = planning;
-  const rescue = rescueLastCopy(planning);
-  if (rescue !== undefined) return rescue;
+  const lastCopy = lastCopyBlocker(planning);
+  if (lastCopy !== undefined) return refuse(lastCopy);
   const members = keptMembers(planning);
   const resumed = resumePaused(planning);
   const refusals = refusedMembers(planning);

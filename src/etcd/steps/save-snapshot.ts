@@ -72,6 +72,7 @@ export const savingSnapshot: EtcdStepKind<
     const data = memberData(node);
     if (isOfFiles === true ? hasProcess(node) : !node.isRunning) return "connection refused";
     if (data === undefined) return "there is no database";
+    if (node.held !== undefined) return "failed to receive from snapshot stream";
     if (isOfFiles !== true && node.certificates !== "good") return "x509: certificate is not valid";
     if (freeBytesOnParentDisk(node) < diskSpaceForDatabase(databaseBytes))
       return "refused: not enough disk space for a snapshot";

@@ -135,10 +135,9 @@ describe("undo of etcd manifests", () => {
     ["the only member has lost its data", { kind: "etcd-data-lost", node: "cp-0", state: "empty" }, 1],
   ];
   for (const [what, fault, count] of refusals)
-    it(`changes no member while ${what}`, async () => {
+    it(`changes nothing while ${what}`, async () => {
       const { applied, refusals: reasons } = await undoAfter([fault], older("cp-0"), count);
-      const rescue = what.includes("only member") ? ["etcdSaveSnapshot", "etcdCollectSnapshot"] : [];
-      expect(applied.map(({ kind }) => kind)).to.deep.equal(rescue);
+      expect(applied).to.deep.equal([]);
       expect(reasons).to.not.deep.equal([]);
     });
 });

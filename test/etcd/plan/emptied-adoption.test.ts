@@ -212,10 +212,11 @@ describe("a cluster without a recorded identity", () => {
     for (const result of [installed, restored, settled]) expect(result).to.deep.equal([[], uid]);
   });
 
-  it("saves a snapshot if its only member has lost its files while it runs", () => {
+  it("is told how to rescue the data if its only member has lost its files while it runs", () => {
     const { steps, blockers } = plan(oldState, [data({ isDeletedUnderProcess: true })]);
     expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-quorum-would-be-lost"]);
-    expect(steps.map(({ kind }) => kind)).to.deep.equal(["etcdSaveSnapshot"]);
+    expect(steps).to.deep.equal([]);
+    expectWording(`${blockers[0]?.message}\n${blockers[0]?.nextStep}`);
   });
 
   it("needs it also if the earlier data was copied later", () => {

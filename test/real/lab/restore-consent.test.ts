@@ -108,9 +108,13 @@ describe("a restore that would discard data", function () {
     await onAll("systemctl start --no-block etcd");
     await waitUntil("etcd takes a write", () => put("last"));
     await onAll("rm -rf /var/lib/etcd/member");
-    const refusal = expectExit(await site.up(), 3);
-    const [, command = expect.fail(refusal)] = /`quorate (restore [^`]*)`/.exec(refusal) ?? [];
-    expectExit(await site.run(...command.split(/\s+/), "-s", site.stack, "--yes"), 0);
+    const refusal = expectExit(await site.run("preview", "-s", site.stack, "--json"), 3);
+    const [{ nextStep }] = JSON.parse(refusal).blockers;
+    await host(1).run(nextStep.slice(nextStep.indexOf("\n")));
+    const rescued = Buffer.from(await host(1).run("base64 /var/tmp/etcd-rescued.db"), "base64");
+    fs.writeFileSync(path.join(site.folder, "etcd-rescued.db"), rescued);
+    const [, command = expect.fail(nextStep)] = /`quorate (restore [^`]*)`/.exec(nextStep) ?? [];
+    expectExit(await site.run(...command.split(" "), "-s", site.stack, "--yes"), 0);
     expect(await state()).to.equal("last");
   });
 

@@ -148,7 +148,7 @@ function compareCreation(facts: Facts, quorum: EtcdQuorum, recordedSeconds: numb
   return undefined;
 }
 
-/** No log is left to show a mark then. The plan only saves a snapshot. */
+/** No log is left to show a mark then. The plan has no step, and says how to rescue the data. */
 function runsOnDeletedFiles({ etcd, views }: Facts): boolean {
   const deleted = views.filter((view) => view.etcd.data.isDeletedUnderProcess).map(({ node }) => node);
   return Object.keys(etcd.members).every((node) => deleted.includes(node));

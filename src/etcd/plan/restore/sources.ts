@@ -86,11 +86,9 @@ export function hasFailed({ service }: EtcdObservation): boolean {
 }
 
 /** Returns the declared cluster's verified snapshots that a repair left on the nodes, unless they are also on the operator's machine. */
-export function snapshotsOnNodes(
-  planning: Pick<Planning, "input">,
-  clusterId = identityOf(planning).id,
-): readonly SnapshotSource[] {
+export function snapshotsOnNodes(planning: Pick<Planning, "input">): readonly SnapshotSource[] {
   const { views, history } = planning.input;
+  const { id: clusterId } = identityOf(planning);
   if (clusterId === undefined) return [];
   return observedViews(views).flatMap(({ node, etcd }) =>
     (answered(etcd.snapshots)?.files ?? []).flatMap(({ path, sha256, takenAtSeconds, revision, isVerified }) => {
