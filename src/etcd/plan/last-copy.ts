@@ -16,7 +16,7 @@ export function lastCopyBlocker(planning: QuorumPlanning): EtcdBlocker | undefin
   const members = keptMembers(planning);
   if (members.length === 0 || members.some(({ state }) => state !== "wiped-running")) return undefined;
   const restore = quorate("restore", "--snapshot", "etcd-rescued.db", "--roll-back");
-  const nextStep = advice`run these lines as root on one member now, copy the file to this machine, and run ${restore}; if etcd has exited, run ${quorate("restore", "--roll-back")} for the newest backup${scriptBelow(copyOpenDatabase)}`;
+  const nextStep = advice`run these lines as root on one member now, copy the file to this machine, stop etcd on every member, and run ${restore}; if it is too late, run ${quorate("restore", "--roll-back")} for the newest backup${scriptBelow(copyOpenDatabase)}`;
   const message = "every member's files were deleted, so the data is lost as soon as etcd exits";
   return {
     ...blocker("etcd-quorum-would-be-lost", firstNode(planning), message, nextStep),

@@ -113,6 +113,7 @@ describe("a restore that would discard data", function () {
     await host(1).run(nextStep.slice(nextStep.indexOf("\n")));
     const rescued = Buffer.from(await host(1).run("base64 /var/tmp/etcd-rescued.db"), "base64");
     fs.writeFileSync(path.join(site.folder, "etcd-rescued.db"), rescued);
+    await onAll("systemctl stop etcd");
     const [, command = expect.fail(nextStep)] = /`quorate (restore [^`]*)`/.exec(nextStep) ?? [];
     expectExit(await site.run(...command.split(" "), "-s", site.stack, "--yes"), 0);
     expect(await state()).to.equal("last");
