@@ -199,7 +199,10 @@ export const rules: Readonly<Record<string, Rule>> = {
       plan.assessment.quorum?.isRestored !== false
     )
       return [];
-    const isNamed = plan.blockers.some((blocker) => blocker.reason === "several-nodes-down");
+    // No consent helps if no member has its files.
+    const isAllWiped = plan.assessment.members.every(({ state }) => state === "wiped-running");
+    const reason = isAllWiped ? "etcd-quorum-would-be-lost" : "several-nodes-down";
+    const isNamed = plan.blockers.some((blocker) => blocker.reason === reason);
     // Copying the variants of differing data changes no member.
     const isCopy = (step: EtcdStep) => "path" in step && step.path.includes("/variant-");
     // A snapshot is saved at once if the quorum depends on members whose files were deleted (docs/safety.md).
@@ -208,7 +211,7 @@ export const rules: Readonly<Record<string, Rule>> = {
     const isRescue = (step: EtcdStep) => step.kind === "etcdSaveSnapshot" && (voters - wiped) * 2 <= voters;
     const steps = plan.steps.filter((step) => step.kind !== "etcdResumeService" && !isCopy(step) && !isRescue(step));
     return [
-      ...(isNamed ? [] : ["the several-nodes-down blocker is missing"]),
+      ...(isNamed ? [] : [`the ${reason} blocker is missing`]),
       ...steps.map((step) => `${step.kind} on ${step.node}`),
     ];
   },
