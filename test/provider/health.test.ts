@@ -131,12 +131,13 @@ describe("the health of a control plane under Pulumi", () => {
   });
 
   describe("when a link between etcd members has just failed", () => {
-    const tlsErrors = (peerId: string, ...ages: number[]) => ({
-      events: ages.map((ageSeconds) => {
-        const error = "remote error: tls: bad certificate";
-        return { kind: "peer-unreachable", ageSeconds, peerId, error, text: error };
-      }),
-    });
+    const errors =
+      (error: string) =>
+      (peerId: string, ...ages: number[]) => ({
+        events: ages.map((ageSeconds) => ({ kind: "peer-unreachable", ageSeconds, peerId, error, text: error })),
+      });
+    const tlsErrors = errors("remote error: tls: bad certificate");
+    const noRoute = (peerId: string) => ({ uptimeSeconds: 15, ...errors("dial tcp: no route to host")(peerId, 2, 7) });
     const justStarted = () => ({
       uptimeSeconds: 5,
       values: { peers: [{ id: "other", isActive: true, disconnects: 0, sendFailures: 0 }] },
@@ -157,7 +158,11 @@ describe("the health of a control plane under Pulumi", () => {
       return { reasons: await cluster.pulumi.up(), checks };
     };
 
-    for (const [name, doubt] of Object.entries({ "a TLS error": (id) => tlsErrors(id, 2), "a start": justStarted })) {
+    for (const [name, doubt] of Object.entries({
+      "a TLS error": (id) => tlsErrors(id, 2),
+      "a start": justStarted,
+      "a start without a route": noRoute,
+    })) {
       it(`is in sync once the link works after ${name}`, async () => {
         expect(await upWith(doubt, doubt, (id) => tlsErrors(id, 13))).to.deep.equal({ reasons: [], checks: 3 });
       });
@@ -171,7 +176,7 @@ describe("the health of a control plane under Pulumi", () => {
     it("is not in sync if the doubt stays", async () => {
       const { reasons } = await upWith((id) => tlsErrors(id, 2));
       expect(reasons).to.have.length(1);
-      expect(reasons[0]).to.contain("etcd on cp-1 is not verified yet: cp-0 has just logged a TLS error");
+      expect(reasons[0]).to.contain("etcd on cp-1 is not verified yet: cp-0 has just failed to connect");
     });
   });
 

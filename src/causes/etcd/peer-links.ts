@@ -10,6 +10,9 @@ const lastReportSeconds = 12;
 /** etcd checks a healthy peer only every 30 s, so a link that fails since a start has recurring errors after this time. */
 const firstReportsSeconds = 45;
 
+/** A log line reports the last probe, which is at most this old. */
+const probeSeconds = 6;
+
 /** A read or handshake that times out does not count: a member that is short of CPU causes it too. */
 const networkError = /dial tcp|no route to host|network is unreachable|no such host/;
 export const tlsError = /x509:|tls: |HTTP response to HTTPS client/;
@@ -33,9 +36,18 @@ export function brokenLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[] 
 /** Returns the links that show a failure, even if it is too early after a start or a renewal to call them broken. */
 export function doubtfulLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[] {
   return linksAmong(nodes, 0).flatMap(({ from, to }) => {
-    const recent = failuresSinceStart(from, to).filter(({ ageSeconds }) => ageSeconds <= lastReportSeconds);
-    const error = recent.find((failure) => tlsError.test(failure.error))?.error;
     const isNew = Math.min(uptimeOf(from), uptimeOf(to)) < firstReportsSeconds;
+    const isDoubt = (error: string, ageSeconds: number): boolean => {
+      const sinceStartSeconds = uptimeOf(to) - ageSeconds;
+      if (tlsError.test(error)) return sinceStartSeconds > 0;
+      // A member that was not running explains a refused connection.
+      return (
+        isNew && networkError.test(error) && (!/connection refused/.test(error) || sinceStartSeconds > probeSeconds)
+      );
+    };
+    const error = failuresOf(from, to).find(
+      (failure) => failure.ageSeconds <= lastReportSeconds && isDoubt(failure.error, failure.ageSeconds),
+    )?.error;
     // etcd lists a peer only once it has connected, and old versions list none.
     const active = from.clues.metrics?.values?.peers.filter(({ isActive }) => isActive) ?? [];
     const isInactive = active.length > 0 && !active.some(({ id }) => id === memberIdOf(to));
@@ -52,17 +64,16 @@ function linksAmong(nodes: readonly NodeFacts[], uptimeSecondsMin: number): read
   );
 }
 
-function failuresSinceStart(from: NodeFacts, to: NodeFacts) {
-  return eventsOf(from, "peer-unreachable").filter(
-    ({ peerId, ageSeconds }) => peerId === memberIdOf(to) && ageSeconds < uptimeOf(to),
-  );
+function failuresOf(from: NodeFacts, to: NodeFacts) {
+  return eventsOf(from, "peer-unreachable").filter(({ peerId }) => peerId === memberIdOf(to));
 }
 
 function recurringError(from: NodeFacts, to: NodeFacts): string | undefined {
-  const failures = failuresSinceStart(from, to).filter(
-    ({ ageSeconds, error }) =>
-      networkError.test(error) ||
-      (tlsError.test(error) && ![from, to].some((node) => wasRenewedWithin(node, ageSeconds))),
+  const isCurrent = (error: string, ageSeconds: number): boolean =>
+    networkError.test(error) ||
+    (tlsError.test(error) && ![from, to].some((node) => wasRenewedWithin(node, ageSeconds)));
+  const failures = failuresOf(from, to).filter(
+    ({ ageSeconds, error }) => ageSeconds < uptimeOf(to) && isCurrent(error, ageSeconds),
   );
   const [newest] = failures;
   if (newest === undefined || newest.ageSeconds > lastReportSeconds) return undefined;
@@ -84,8 +95,7 @@ function wasRenewedWithin(node: NodeFacts, seconds: number): boolean {
 function isDisconnected(from: NodeFacts, to: NodeFacts): boolean {
   const id = memberIdOf(to);
   const peer = from.clues.metrics?.values?.peers.find((candidate) => candidate.id === id);
-  const failures = eventsOf(from, "peer-unreachable").filter(({ peerId }) => peerId === id);
-  return peer?.isActive === false && failures.some(({ ageSeconds }) => ageSeconds <= lastReportSeconds);
+  return peer?.isActive === false && failuresOf(from, to).some(({ ageSeconds }) => ageSeconds <= lastReportSeconds);
 }
 
 /** Assigns each link to one of its two nodes. The node with the highest `suspicion`, given the links that are left, goes first. */

@@ -20,7 +20,7 @@ export function pendingLinkBlockers(
   return healthy.flatMap(({ node }) => {
     const link = links.find(({ to }) => to.node === node);
     if (link === undefined) return [];
-    const problem = link.error === undefined ? "has not connected to it yet" : "has just logged a TLS error for it";
+    const problem = link.error === undefined ? "has not connected to it yet" : "has just failed to connect to it";
     return {
       reason: pendingCode,
       where: node,

@@ -110,9 +110,8 @@ describe("a restore that would discard data", function () {
     await onAll("rm -rf /var/lib/etcd/member");
     const refusal = expectExit(await site.run("preview", "-s", site.stack, "--json"), 3);
     const [{ nextStep }] = JSON.parse(refusal).blockers;
-    await host(1).run(nextStep.slice(nextStep.indexOf("\n")));
-    const rescued = Buffer.from(await host(1).run("base64 /var/tmp/etcd-rescued.db"), "base64");
-    fs.writeFileSync(path.join(site.folder, "etcd-rescued.db"), rescued);
+    const [copy] = (await host(1).run(nextStep.slice(nextStep.indexOf("\n")))).split(":");
+    fs.writeFileSync(path.join(site.folder, "FILE"), Buffer.from(await host(1).run(`base64 ${copy}`), "base64"));
     await onAll("systemctl stop etcd");
     const [, command = expect.fail(nextStep)] = /`quorate (restore [^`]*)`/.exec(nextStep) ?? [];
     expectExit(await site.run(...command.split(" "), "-s", site.stack, "--yes"), 0);
