@@ -7,7 +7,7 @@ import { blocker, firstNode } from "./plan-part";
 
 /** A snapshot hangs, because it opens the database by its path again. etcd is frozen during the copy, so that no write tears it. */
 const copyOpenDatabase = `for db in $(find /proc/[0-9]*/fd -lname '*/snap/db*' -perm -200 2>/dev/null); do
-  pid=$(echo "$db" | cut -d/ -f3); copy=$(mktemp /var/tmp/etcd-XXXXXX.db)
+  pid=$(echo "$db" | cut -d/ -f3); copy=$(mktemp /root/etcd-XXXXXX.db)
   kill -STOP "$pid" && cat "$db" >"$copy" && echo "$copy: $(readlink "$db")"; kill -CONT "$pid"
 done`;
 
