@@ -52,7 +52,7 @@ export interface ExaminedCluster {
   readonly hasEtcd: boolean;
   readonly service: Service | undefined;
   readonly causes: readonly Finding[];
-  /** All faults, also those that a cause on another node explains. */
+  /** The faults before they are grouped under their causes, which may be on other nodes. */
   readonly symptoms: readonly Finding[];
   /** The findings that are neither causes nor symptoms. */
   readonly remarks: readonly Finding[];
