@@ -162,6 +162,11 @@ describe("the health of a control plane under Pulumi", () => {
       "a TLS error": (id) => tlsErrors(id, 2),
       "a start": justStarted,
       "a start without a route": noRoute,
+      "a start with unreadable metrics": () => ({ uptimeSeconds: 5 }),
+      "a start of etcd 3.3, which lists no active peers": (id) => ({
+        uptimeSeconds: 5,
+        values: { peers: [{ id, disconnects: 0, sendFailures: 0 }] },
+      }),
     })) {
       it(`is in sync once the link works after ${name}`, async () => {
         expect(await upWith(doubt, doubt, (id) => tlsErrors(id, 13))).to.deep.equal({ reasons: [], checks: 3 });

@@ -33,7 +33,7 @@ export function brokenLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[] 
   });
 }
 
-/** Returns the links that show a failure, even if it is too early after a start or a renewal to call them broken. */
+/** Returns the links that are not known to work, even if it is too early after a start or a renewal to call them broken. */
 export function doubtfulLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[] {
   return linksAmong(nodes, 0).flatMap(({ from, to }) => {
     const isNew = Math.min(uptimeOf(from), uptimeOf(to)) < firstReportsSeconds;
@@ -48,10 +48,9 @@ export function doubtfulLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[
     const error = failuresOf(from, to).find(
       (failure) => failure.ageSeconds <= lastReportSeconds && isDoubt(failure.error, failure.ageSeconds),
     )?.error;
-    // etcd lists a peer only once it has connected, and old versions list none.
-    const active = from.clues.metrics?.values?.peers.filter(({ isActive }) => isActive) ?? [];
-    const isInactive = active.length > 0 && !active.some(({ id }) => id === memberIdOf(to));
-    return error !== undefined || (isNew && isInactive) ? [{ from, to, error }] : [];
+    // Only the metrics show that a new link works. If they are unreadable, or list no active peers (etcd 3.3), wait for the log.
+    const isActive = peerMetrics(from, to)?.isActive === true;
+    return error !== undefined || (isNew && !isActive) ? [{ from, to, error }] : [];
   });
 }
 
@@ -66,6 +65,10 @@ function linksAmong(nodes: readonly NodeFacts[], uptimeSecondsMin: number): read
 
 function failuresOf(from: NodeFacts, to: NodeFacts) {
   return eventsOf(from, "peer-unreachable").filter(({ peerId }) => peerId === memberIdOf(to));
+}
+
+function peerMetrics(from: NodeFacts, to: NodeFacts) {
+  return from.clues.metrics?.values?.peers.find(({ id }) => id === memberIdOf(to));
 }
 
 function recurringError(from: NodeFacts, to: NodeFacts): string | undefined {
@@ -93,9 +96,8 @@ function wasRenewedWithin(node: NodeFacts, seconds: number): boolean {
 
 /** Checks the metrics, which also show a link that connects and then stalls. The log must agree, so that one reconnect does not count. */
 function isDisconnected(from: NodeFacts, to: NodeFacts): boolean {
-  const id = memberIdOf(to);
-  const peer = from.clues.metrics?.values?.peers.find((candidate) => candidate.id === id);
-  return peer?.isActive === false && failuresOf(from, to).some(({ ageSeconds }) => ageSeconds <= lastReportSeconds);
+  const isInactive = peerMetrics(from, to)?.isActive === false;
+  return isInactive && failuresOf(from, to).some(({ ageSeconds }) => ageSeconds <= lastReportSeconds);
 }
 
 /** Assigns each link to one of its two nodes. The node with the highest `suspicion`, given the links that are left, goes first. */

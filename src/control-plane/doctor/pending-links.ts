@@ -20,7 +20,10 @@ export function pendingLinkBlockers(
   return healthy.flatMap(({ node }) => {
     const link = links.find(({ to }) => to.node === node);
     if (link === undefined) return [];
-    const problem = link.error === undefined ? "has not connected to it yet" : "has just failed to connect to it";
+    const problem =
+      link.error === undefined
+        ? "has not reported a connection since etcd started"
+        : "has just failed to connect to it";
     return {
       reason: pendingCode,
       where: node,
