@@ -92,6 +92,17 @@ describe("the links between etcd members", () => {
     expect(placesOf(members(stalled("cp-1"), stalled("cp-0")))).to.deep.equal(["cp-0 etcd-peer-unreachable"]);
   });
 
+  it("are reported for a link that never connected, unless the version lists no active peers", () => {
+    const failed = (peer: string, third: object): MemberChange => ({
+      metrics: {
+        events: failedProbes(peer, "EOF"),
+        values: { peers: [{ id: memberOf("cp-2").id, disconnects: 0, sendFailures: 0, ...third }] },
+      },
+    });
+    const placesWith = (third: object) => placesOf(members(failed("cp-1", third), failed("cp-0", third)));
+    expect([placesWith({ isActive: true }), placesWith({})]).to.deep.equal([["cp-0 etcd-peer-unreachable"], []]);
+  });
+
   it("are not reported for TLS errors from before the member's certificate was renewed", () => {
     const authority = new TestCa("etcd-ca");
     const { certificate: pem } = authority.sign("cp-0", "IP:10.0.0.10");

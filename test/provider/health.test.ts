@@ -162,6 +162,7 @@ describe("the health of a control plane under Pulumi", () => {
       "a TLS error": (id) => tlsErrors(id, 2),
       "a start": justStarted,
       "a start without a route": noRoute,
+      "a network error that etcd logs late": (id) => ({ ...noRoute(id), uptimeSeconds: 46 }),
       "a start with unreadable metrics": () => ({ uptimeSeconds: 5 }),
       "a start of etcd 3.3, which lists no active peers": (id) => ({
         uptimeSeconds: 5,

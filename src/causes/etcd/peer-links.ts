@@ -41,16 +41,13 @@ export function doubtfulLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[
       const sinceStartSeconds = uptimeOf(to) - ageSeconds;
       if (tlsError.test(error)) return sinceStartSeconds > 0;
       // A member that was not running explains a refused connection.
-      return (
-        isNew && networkError.test(error) && (!/connection refused/.test(error) || sinceStartSeconds > probeSeconds)
-      );
+      return networkError.test(error) && (!/connection refused/.test(error) || sinceStartSeconds > probeSeconds);
     };
     const error = failuresOf(from, to).find(
       (failure) => failure.ageSeconds <= lastReportSeconds && isDoubt(failure.error, failure.ageSeconds),
     )?.error;
     // Only the metrics show that a new link works. If they are unreadable, or list no active peers (etcd 3.3), wait for the log.
-    const isActive = peerMetrics(from, to)?.isActive === true;
-    return error !== undefined || (isNew && !isActive) ? [{ from, to, error }] : [];
+    return error !== undefined || (isNew && !isActivePeer(from, to)) ? [{ from, to, error }] : [];
   });
 }
 
@@ -67,8 +64,8 @@ function failuresOf(from: NodeFacts, to: NodeFacts) {
   return eventsOf(from, "peer-unreachable").filter(({ peerId }) => peerId === memberIdOf(to));
 }
 
-function peerMetrics(from: NodeFacts, to: NodeFacts) {
-  return from.clues.metrics?.values?.peers.find(({ id }) => id === memberIdOf(to));
+function isActivePeer(from: NodeFacts, to: NodeFacts): boolean {
+  return from.clues.metrics?.values?.peers.some(({ id, isActive }) => isActive && id === memberIdOf(to)) === true;
 }
 
 function recurringError(from: NodeFacts, to: NodeFacts): string | undefined {
@@ -96,7 +93,9 @@ function wasRenewedWithin(node: NodeFacts, seconds: number): boolean {
 
 /** Checks the metrics, which also show a link that connects and then stalls. The log must agree, so that one reconnect does not count. */
 function isDisconnected(from: NodeFacts, to: NodeFacts): boolean {
-  const isInactive = peerMetrics(from, to)?.isActive === false;
+  // etcd lists a peer only once it has connected, and 3.3 lists none.
+  const listsPeers = from.clues.metrics?.values?.peers.some(({ isActive }) => isActive !== undefined) === true;
+  const isInactive = listsPeers && !isActivePeer(from, to);
   return isInactive && failuresOf(from, to).some(({ ageSeconds }) => ageSeconds <= lastReportSeconds);
 }
 

@@ -50,8 +50,8 @@ import { copyAllVariants } from "./variants";
 export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   const { quorum } = planning;
   const lastCopy = lastCopyBlocker(planning);
-  if (lastCopy !== undefined) return refuse(lastCopy);
   const members = keptMembers(planning);
+  if (lastCopy !== undefined && members.every(({ state }) => state === "wiped-running")) return refuse(lastCopy);
   const resumed = resumePaused(planning);
   const refusals = refusedMembers(planning);
   const { isUndecided = false, isProvenEqual = false, corrupt = [] } = planning.assessment.hashes ?? {};
@@ -59,8 +59,10 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   if (unhashed !== undefined) return refuse(unhashed);
   const held = severalDown(planning) ?? noMajority(planning);
   const copies = isUndecided ? copyAllVariants(planning) : [];
-  if (held !== undefined)
-    return { steps: [...resumed, ...copies, ...keepEndangeredData(planning)], blockers: [held, ...refusals] };
+  if (held !== undefined) {
+    const blockers = [...(lastCopy === undefined ? [] : [lastCopy]), held, ...refusals];
+    return { steps: [...resumed, ...copies, ...keepEndangeredData(planning)], blockers };
+  }
   const targets = members.filter((member) => !isRefused(member.state)).sort(byUrgency);
   const retiring = retireInactive(planning);
   // A retired member that is down and cannot be removed would make `member add` fail.

@@ -19,12 +19,14 @@ const states = ["present", "empty", "member-directory-only", "missing", "incompl
 function directoriesIn(records: readonly ProbeRecord[]) {
   return valuesOf(records, "directory").map(([origin, directory, word, detail, wal]) => {
     const state: EtcdData["state"] = states.find((known) => known === word) ?? "unknown";
+    const isDeclared = origin === "declared";
+    const isCopy = isDeclared && state === "present" && valuesOf(records, "deleted").length > 0;
     return {
-      isDeclared: origin === "declared",
+      isDeclared,
       directory: decodeText(directory),
       walDirectory: decodeText(wal ?? "") || undefined,
-      state,
-      detail: decodeText(detail),
+      state: isCopy ? "incomplete" : state,
+      detail: isCopy ? "its files are not the ones that the running etcd writes to" : decodeText(detail),
     };
   });
 }

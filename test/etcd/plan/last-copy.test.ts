@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { change, declare, healthyViews, membership, nodeNames, planInput, wipedRunning } from "./builders";
+import { change, declare, healthyViews, membership, nodeNames, planInput, stopped, wipedRunning } from "./builders";
 
 describe("members that run on deleted files", () => {
   const names = nodeNames(3);
@@ -19,12 +19,31 @@ describe("members that run on deleted files", () => {
     ]);
   });
 
-  it("get a snapshot from a retired voter that has its files", () => {
+  it("have a copy of their files quarantined before they stop, so that it is never started", () => {
+    const onCopy = (etcd) => ({ ...etcd, data: { ...etcd.data, state: "incomplete", isDeletedUnderProcess: true } });
+    const { steps } = planEtcd(planInput(declare(3), change(wiped(0), "cp-2", onCopy)));
+    const own = steps.filter(({ node }) => node === "cp-2").map(({ kind }) => kind);
+    expect(own.slice(0, 2)).to.deep.equal(["etcdQuarantineData", "etcdStopMember"]);
+  });
+
+  const withLastRetired = (views) => {
     const { members, ...etcd } = declare(3);
     const { "cp-2": last, ...kept } = members;
     const declared = { ...etcd, members: kept, retired: { "cp-2": { ...last, access: { kind: "local" } } } };
-    const retirement = { views: wiped(2).slice(2), withWriterManifest: [] };
-    const { steps } = planEtcd({ ...planInput(declared, wiped(2).slice(0, 2)), retirement });
+    const retirement = { views: views.slice(2), withWriterManifest: [] };
+    return planEtcd({ ...planInput(declared, views.slice(0, 2)), retirement });
+  };
+
+  it("get a snapshot from a retired voter that has its files", () => {
+    const { steps } = withLastRetired(wiped(2));
     expect(steps.map(({ kind, node }) => `${kind} ${node}`)).to.deep.equal(["etcdSaveSnapshot cp-2"]);
+  });
+
+  it("get the rescue lines first if the only member with files is stopped, retired or not", () => {
+    const views = change(wiped(2), "cp-2", stopped);
+    for (const { steps, blockers } of [planEtcd(planInput(declare(3), views)), withLastRetired(views)]) {
+      expect(steps).to.deep.equal([]);
+      expect(`${blockers[0]?.nextStep}`).to.contain("kill -STOP");
+    }
   });
 });

@@ -128,6 +128,27 @@ describe("an observation that reuses sections", function () {
     expect(valueIn((await check.expectFresh()).etcd)?.data.isDeletedUnderProcess).to.equal(false);
   });
 
+  for (const [name, command] of Object.entries({
+    "both files": "cp -a etcd/member copy; rm -r etcd/member; mv copy etcd/member",
+    "both renamed files": "mv etcd/member old; cp -a old etcd/member",
+    "the database": `cp ${database} copy; mv copy ${database}`,
+    "the WAL": `cp ${wal} copy; mv copy ${wal}`,
+  }))
+    it(`shows that a copy has taken the place of ${name} of a running member`, async () => {
+      await start(`export ETCD_DATA_DIR=${root}/etcd; exec 3<>${database} 4>>${wal}`);
+      const data = async () => valueIn((await check.observe()).etcd)?.data;
+      expect(await data()).to.include({ state: "present", isDeletedUnderProcess: false });
+      await check.expectNoticed("etcd-data", () => sh(command));
+      expect(await data()).to.include({ state: "incomplete", isDeletedUnderProcess: true });
+    });
+
+  it("does not count the files that a member has replaced itself", async () => {
+    const next = wal.replace(/0\.wal$/, "1.wal");
+    await start(`exec 3<>${database} 4>>${wal}; cp ${database} copy; mv copy ${database}; cp ${wal} ${next}
+      rm ${wal}; exec 5<>${database} 6>>${next}`);
+    expect(valueIn((await check.observe()).etcd)?.data).to.include({ state: "present", isDeletedUnderProcess: false });
+  });
+
   it("reuses the data of a member that keeps writing, but not after the start of its WAL was overwritten", async () => {
     await startEtcd();
     await check.untilReused("etcd-data");

@@ -6,6 +6,7 @@ import { advice, quorate } from "../../../core/advice";
 import type { AssessedMember } from "../../assessment";
 import { isRejectedAsLearner } from "../../login";
 import type { MemberId } from "../../member-id";
+import { isSameId } from "../../member-id";
 import { initialCluster, isStartedAs } from "../../membership";
 import { answered, type EtcdObservation } from "../../observation";
 import {
@@ -93,7 +94,11 @@ export function quarantineOwnData(planning: QuorumPlanning, member: AssessedMemb
   const { node, entry, state } = member;
   const etcd = etcdOf(planning, node);
   if (etcd === undefined || entry === undefined || etcd.data.isQuarantined) return [];
-  if (!isOwnData(etcd, planning.quorum, member)) return [];
+  // A copy of the files that it has lost would look intact once it stops.
+  const { data } = etcd;
+  const isCopy =
+    data.isDeletedUnderProcess && data.state === "incomplete" && isSameId(data.identity?.memberId, entry.id);
+  if (!isCopy && !isOwnData(etcd, planning.quorum, member)) return [];
   return [quarantineData(planning, node, entry.id, `its data must not be used again: ${state}`)];
 }
 
