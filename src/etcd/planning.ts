@@ -157,6 +157,11 @@ export function isOwnData(etcd: EtcdObservation, quorum: EtcdQuorum, member: Ass
   );
 }
 
+/** Checks whether a running member has lost its files, and its directory has a copy or a part of them. Such a member may never exit. */
+export function runsBesideCopy(etcd: EtcdObservation | undefined): boolean {
+  return etcd?.data.isDeletedUnderProcess === true && etcd.data.state === "incomplete";
+}
+
 /** Returns the size in bytes of the largest database among the responding members, or 0 if none responds. */
 export function databaseBytes(planning: Planning): number {
   const sizes = planning.settings.flatMap(({ node }) => databaseBytesOn(planning, node) ?? []);

@@ -3,8 +3,8 @@
 import { advice, quorate, scriptBelow } from "../../core/advice";
 import { majorityOf } from "../../core/majority";
 import type { EtcdBlocker } from "../etcd-plan";
-import type { QuorumPlanning } from "../planning";
-import { blocker, firstNode } from "./plan-part";
+import { etcdOf, keptMembers, type Planning } from "../planning";
+import { blocker, firstNode, type PlanPart, refuse } from "./plan-part";
 
 /** A snapshot hangs, because it opens the database by its path again. etcd is frozen during the copy, so that no write tears it. */
 const copyOpenDatabase = `for db in $(find /proc/[0-9]*/fd -lname '*/snap/db*' -perm -200 2>/dev/null); do
@@ -12,13 +12,30 @@ const copyOpenDatabase = `for db in $(find /proc/[0-9]*/fd -lname '*/snap/db*' -
   kill -STOP "$pid" && cat "$db" >"$copy" && echo "$copy: $(readlink "$db")"; kill -CONT "$pid"
 done`;
 
-/** Returns undefined if a serving member may still have its files. */
-export function lastCopyBlocker(planning: QuorumPlanning): EtcdBlocker | undefined {
-  const { members } = planning.assessment;
+/** Checks whether the current data is only in files that running members have lost. */
+function isLastCopy(planning: Planning): boolean {
+  const { members, quorum } = planning.assessment;
+  if (quorum === undefined) {
+    const all = members.map(({ node }) => etcdOf(planning, node)?.data);
+    const mayHaveFiles = all.some((data) => data === undefined || ["present", "unknown"].includes(data.state));
+    return !mayHaveFiles && all.some((data) => data?.isDeletedUnderProcess);
+  }
   const wiped = members.filter(({ state }) => state === "wiped-running");
-  const voters = planning.quorum.members.filter(({ isLearner }) => !isLearner);
-  if (wiped.length < majorityOf(voters.length) || members.some((member) => member.isCounted && !wiped.includes(member)))
-    return undefined;
+  const voters = quorum.members.filter(({ isLearner }) => !isLearner);
+  return (
+    wiped.length >= majorityOf(voters.length) && members.every((member) => !member.isCounted || wiped.includes(member))
+  );
+}
+
+/** Puts the rescue before a plan's own refusals. If every kept member of a quorum has lost its files, nothing else helps. */
+export function withLastCopyRescue<T extends PlanPart>(planning: Planning, part: T): T {
+  if (!isLastCopy(planning)) return part;
+  const isHopeless = keptMembers(planning).every(({ state }) => state === "wiped-running");
+  if (isHopeless) return { ...part, ...refuse(lastCopyBlocker(planning)) };
+  return part.blockers.length === 0 ? part : { ...part, blockers: [lastCopyBlocker(planning), ...part.blockers] };
+}
+
+function lastCopyBlocker(planning: Planning): EtcdBlocker {
   const restore = quorate("restore", "--snapshot", "FILE", "--roll-back");
   const nextStep = advice`run these lines as root on one member now, copy the printed file to this machine, stop etcd on every member, and run ${restore}; files that were only renamed within one disk can be renamed back instead; if etcd has already exited, run ${quorate("preview")} again${scriptBelow(copyOpenDatabase)}`;
   const message = "every serving member's files were deleted or moved, so the data may be lost as soon as etcd exits";

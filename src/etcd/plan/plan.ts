@@ -13,6 +13,7 @@ import { discardMisroutedAnswers } from "./assess/misrouting";
 import { withRetiredVoters } from "./assess/retired-voters";
 import { unsafeStartBlocker } from "./assess/unsafe-start";
 import { driftsOf, notesOf } from "./findings";
+import { withLastCopyRescue } from "./last-copy";
 import { memberBlockers, replacementRisk, timeoutBlocker } from "./members/blockers";
 import { withFailedStarts } from "./members/failed-starts";
 import { pauseBlocker, planPauses } from "./members/pause-before-start";
@@ -65,7 +66,7 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
   const planning = withAcceptedReplacements(given, assess(given));
   const { input, assessment } = planning;
   const { clusterState, quorum } = assessment;
-  const planned = planMembers(planning);
+  const planned = withLastCopyRescue(planning, planMembers(planning));
   const runnable = requireAccess(planning, requireTools(planning, withFailedStarts(planning, planned)));
   const part = withTimeoutBlockers(planning, runnable);
   // A timeout in the middle of a restore must not let the API servers start.

@@ -13,6 +13,7 @@ import {
   type Planning,
   type QuorumPlanning,
   runnerOf,
+  runsBesideCopy,
   settingsOf,
 } from "../planning";
 import type { EtcdStep } from "../steps";
@@ -25,7 +26,6 @@ import { isDown } from "./assess/completeness";
 import { missingHashes } from "./assess/hash-need";
 import { type Chain, extendChain } from "./chain";
 import { diskFullBlocker } from "./disk-space";
-import { lastCopyBlocker } from "./last-copy";
 import { installationBlocker } from "./members/add-blockers";
 import { isRefused, memberBlockers } from "./members/blockers";
 import {
@@ -49,9 +49,7 @@ import { copyAllVariants } from "./variants";
 /** Plans the repair of a cluster that has a quorum. */
 export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   const { quorum } = planning;
-  const lastCopy = lastCopyBlocker(planning);
   const members = keptMembers(planning);
-  if (lastCopy !== undefined && members.every(({ state }) => state === "wiped-running")) return refuse(lastCopy);
   const resumed = resumePaused(planning);
   const refusals = refusedMembers(planning);
   const { isUndecided = false, isProvenEqual = false, corrupt = [] } = planning.assessment.hashes ?? {};
@@ -59,10 +57,8 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   if (unhashed !== undefined) return refuse(unhashed);
   const held = severalDown(planning) ?? noMajority(planning);
   const copies = isUndecided ? copyAllVariants(planning) : [];
-  if (held !== undefined) {
-    const blockers = [...(lastCopy === undefined ? [] : [lastCopy]), held, ...refusals];
-    return { steps: [...resumed, ...copies, ...keepEndangeredData(planning)], blockers };
-  }
+  if (held !== undefined)
+    return { steps: [...resumed, ...copies, ...keepEndangeredData(planning)], blockers: [held, ...refusals] };
   const targets = members.filter((member) => !isRefused(member.state)).sort(byUrgency);
   const retiring = retireInactive(planning);
   // A retired member that is down and cannot be removed would make `member add` fail.
@@ -184,10 +180,12 @@ function quarantineCorrupt(planning: QuorumPlanning, corrupt: readonly string[])
   return act(known.flatMap((member) => quarantineOwnData(planning, member)));
 }
 
-/** Transfers leadership away from a corrupt leader before another member is replaced, because a new member copies the leader's data. */
+/** Transfers leadership away from a leader with bad files before another member is replaced, because a new member copies those files. */
 function relieveBadLeader(planning: QuorumPlanning): PlanPart {
   const { members } = planning.assessment;
-  const leader = members.find(({ isLeader, state }) => isLeader && (state === "corrupt" || state === "quarantined"));
+  const hasBadFiles = ({ node, state }: AssessedMember) =>
+    state === "corrupt" || state === "quarantined" || runsBesideCopy(etcdOf(planning, node));
+  const leader = members.find((member) => member.isLeader && hasBadFiles(member));
   const hasOthers = members.some(
     (member) => member !== leader && member.state !== "voting" && !isRefused(member.state),
   );

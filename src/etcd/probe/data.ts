@@ -19,14 +19,12 @@ const states = ["present", "empty", "member-directory-only", "missing", "incompl
 function directoriesIn(records: readonly ProbeRecord[]) {
   return valuesOf(records, "directory").map(([origin, directory, word, detail, wal]) => {
     const state: EtcdData["state"] = states.find((known) => known === word) ?? "unknown";
-    const isDeclared = origin === "declared";
-    const isCopy = isDeclared && state === "present" && valuesOf(records, "deleted").length > 0;
     return {
-      isDeclared,
+      isDeclared: origin === "declared",
       directory: decodeText(directory),
       walDirectory: decodeText(wal ?? "") || undefined,
-      state: isCopy ? "incomplete" : state,
-      detail: isCopy ? "its files are not the ones that the running etcd writes to" : decodeText(detail),
+      state,
+      detail: decodeText(detail),
     };
   });
 }

@@ -12,6 +12,7 @@ import * as answers from "./answers";
 import { parseCertificates } from "./certificates";
 import { parseMemberData } from "./data";
 import { parseLoggedMembers } from "./logged-members";
+import { withoutCopy } from "./lost-files";
 import { runnerReaderOf } from "./runners";
 import type { MemberProbe, NodeWithoutEtcd } from "./runners/runner-reader";
 import { readMemberSettings } from "./runners/settings";
@@ -52,8 +53,10 @@ export function parseEtcdMember(
   const reader = runnerReaderOf(settings.runner);
   const definition = reader.readDefinition(probe);
   const effective = readMemberSettings(probe, reader);
+  const parsed = parseMemberSections(sections, cache);
   return {
-    ...parseMemberSections(sections, cache),
+    ...parsed,
+    data: withoutCopy(parsed.data, effective.running, probe, reader),
     service: {
       ...readService(probe, definition, sections.service),
       ...knownFields({ quotaBytes: effective.running?.quotaBytes }),

@@ -1,8 +1,22 @@
 // Tests the plan for members that run on deleted files.
 
 import { expect } from "chai";
+import { Consents } from "../../../src/core/consent";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { change, declare, healthyViews, membership, nodeNames, planInput, stopped, wipedRunning } from "./builders";
+import {
+  change,
+  declare,
+  wiped as emptied,
+  healthyViews,
+  leaderless,
+  membership,
+  nodeNames,
+  planInput,
+  stopped,
+  wipedRunning,
+} from "./builders";
+
+const onCopy = (etcd) => ({ ...etcd, data: { ...etcd.data, state: "incomplete", isDeletedUnderProcess: true } });
 
 describe("members that run on deleted files", () => {
   const names = nodeNames(3);
@@ -20,10 +34,24 @@ describe("members that run on deleted files", () => {
   });
 
   it("have a copy of their files quarantined before they stop, so that it is never started", () => {
-    const onCopy = (etcd) => ({ ...etcd, data: { ...etcd.data, state: "incomplete", isDeletedUnderProcess: true } });
     const { steps } = planEtcd(planInput(declare(3), change(wiped(0), "cp-2", onCopy)));
     const own = steps.filter(({ node }) => node === "cp-2").map(({ kind }) => kind);
     expect(own.slice(0, 2)).to.deep.equal(["etcdQuarantineData", "etcdStopMember"]);
+  });
+
+  const withConsent = (views) =>
+    planEtcd(planInput(declare(3), views, { consents: new Consents({ repairSeveral: true }) }));
+
+  it("hand over the leadership before another member is replaced from a copy", () => {
+    const { steps } = withConsent(change(change(wiped(0), "cp-0", onCopy), "cp-1", onCopy));
+    const kinds = steps.map(({ kind }) => kind).filter((kind) => ["etcdMoveLeader", "etcdAddMember"].includes(kind));
+    expect(kinds[0]).to.equal("etcdMoveLeader");
+  });
+
+  it("get the rescue lines also with consent, and without a quorum", () => {
+    const withoutQuorum = change(change(change(wiped(1), "cp-0", leaderless), "cp-1", emptied), "cp-2", emptied);
+    for (const views of [change(wiped(2), "cp-2", emptied), withoutQuorum])
+      expect(`${withConsent(views).blockers[0]?.nextStep}`).to.contain("kill -STOP");
   });
 
   const withLastRetired = (views) => {

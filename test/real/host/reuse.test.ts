@@ -132,6 +132,7 @@ describe("an observation that reuses sections", function () {
     "both files": "cp -a etcd/member copy; rm -r etcd/member; mv copy etcd/member",
     "both renamed files": "mv etcd/member old; cp -a old etcd/member",
     "the database": `cp ${database} copy; mv copy ${database}`,
+    "the renamed WAL": "mv etcd/member/wal old; cp -a old etcd/member/wal",
     "the WAL": `cp ${wal} copy; mv copy ${wal}`,
   }))
     it(`shows that a copy has taken the place of ${name} of a running member`, async () => {

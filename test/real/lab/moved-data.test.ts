@@ -34,6 +34,17 @@ describe("a stopped kubeadm node whose etcd manifest names another directory", f
     await shell("test ! -e /var/lbi/etcd/member");
   });
 
+  it("is not in sync while a copy has taken the place of the directory that its container has mounted", async () => {
+    await shell("mv /var/lib/etcd /var/lib/mounted; cp -a /var/lib/mounted /var/lib/etcd");
+    await lab.kubectl("create configmap after-copy");
+    expect(await cluster.expect(3, "up", "--yes"))
+      .to.contain("wiped-running")
+      .and.to.contain("kill -STOP");
+    await shell("rm -r /var/lib/etcd; mv /var/lib/mounted /var/lib/etcd");
+    await cluster.expect(0, "up", "--yes");
+    await lab.kubectl("get configmap after-copy");
+  });
+
   it("starts on the moved data, not on the old copy, and is in sync after the printed commands", async () => {
     await shell(`stop_control_plane
       mkdir -p /data

@@ -38,6 +38,7 @@ describe("a running etcd whose files were replaced by a copy", function () {
 
   for (const [name, command] of Object.entries({
     "a move to another disk and back": toAnotherDiskAndBack,
+    "a rename and a copy of the WAL": "mv member/wal ../wal.old && cp -a ../wal.old member/wal",
     "a rename and a copy": "mv member ../member.old && cp -a ../member.old member",
   }))
     it(`is replaced after ${name}`, async () => {

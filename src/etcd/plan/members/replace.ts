@@ -20,6 +20,7 @@ import {
   type Planning,
   type QuorumPlanning,
   runnerOf,
+  runsBesideCopy,
   settingsOf,
 } from "../../planning";
 import type { EtcdStep } from "../../steps";
@@ -95,9 +96,7 @@ export function quarantineOwnData(planning: QuorumPlanning, member: AssessedMemb
   const etcd = etcdOf(planning, node);
   if (etcd === undefined || entry === undefined || etcd.data.isQuarantined) return [];
   // A copy of the files that it has lost would look intact once it stops.
-  const { data } = etcd;
-  const isCopy =
-    data.isDeletedUnderProcess && data.state === "incomplete" && isSameId(data.identity?.memberId, entry.id);
+  const isCopy = runsBesideCopy(etcd) && isSameId(etcd.data.identity?.memberId, entry.id);
   if (!isCopy && !isOwnData(etcd, planning.quorum, member)) return [];
   return [quarantineData(planning, node, entry.id, `its data must not be used again: ${state}`)];
 }

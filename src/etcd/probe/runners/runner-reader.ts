@@ -39,6 +39,8 @@ export interface RunnerReader {
   readLaunch(probe: MemberProbe): EtcdLaunch | undefined;
   /** Returns why the next start would not have the settings of that launch, or none of the site's settings. */
   findStartObstacle?(probe: MemberProbe): EtcdObstacle | undefined;
+  /** Checks whether etcd's container still has a directory mounted that was since replaced on the host. */
+  hasFormerDirectory?(probe: MemberProbe): boolean;
   /** Returns the member's definition: the settings that etcd starts with, including its initial cluster. */
   readDefinition(probe: MemberProbe): EtcdDefinition;
   /** Returns the state of the service, process or static pod that runs the member. */

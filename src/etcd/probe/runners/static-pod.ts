@@ -7,7 +7,13 @@ import { manifestFileName } from "../../../nodes/declaration";
 import { etcdContainer } from "../../../nodes/etcd/pod";
 import { versionedImage } from "../../../nodes/image";
 import { parseManifest } from "../../../nodes/manifest-reader";
-import { containersOf, intendedPod, type ManifestContent, type ManifestFile } from "../../../nodes/observation";
+import {
+  containersOf,
+  intendedPod,
+  type ManifestContent,
+  type ManifestFile,
+  valueIn,
+} from "../../../nodes/observation";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { podName } from "../../../nodes/pod";
 import { findDisagreements } from "../../disagreements";
@@ -26,6 +32,7 @@ export function staticPodReader({ pod }: RunnerOf<"static-pod">): RunnerReader {
       const intended = content && intendedPod(content);
       return intended && podLaunch(intended);
     },
+    hasFormerDirectory: (probe) => hasFormerDirectory(pod, probe),
     readDefinition: (probe) => readDefinition(pod, probe),
     readService: (probe, definition) => readService(pod, probe, definition),
   };
@@ -77,6 +84,17 @@ function readDefinition(name: string, probe: MemberProbe): EtcdDefinition {
   );
   const pausedImage = state === "paused" ? versionedImage(container.image)?.image : undefined;
   return { ...definitionOf(state, read, obstacle && { obstacle }), ...knownFields({ pausedImage }) };
+}
+
+/** A container from an older manifest may have mounted another path on purpose. */
+function hasFormerDirectory(pod: string, { node, settings, hasProcess }: MemberProbe): boolean {
+  const manifest = manifestInPlace(pod, valueIn(node.manifests) ?? []);
+  const [newest] = containersOf(node, pod) ?? [];
+  if (hasProcess !== false || manifest === undefined || newest === undefined) return false;
+  const isReplaced = (valueIn(node.containers)?.staleMounts ?? []).some(
+    (mount) => mount.pod === pod && `${settings.dataDirectory}/`.startsWith(`${mount.path}/`),
+  );
+  return isReplaced && !isFromOlderManifest(manifest, newest);
 }
 
 function readService(pod: string, probe: MemberProbe, definition: EtcdDefinition): ServiceState {
