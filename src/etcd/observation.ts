@@ -98,7 +98,9 @@ const dataSchema = z.object({
   state: z
     .enum(["present", "empty", "member-directory-only", "missing", "incomplete", "unknown"])
     .describe("present: has a WAL and a database. incomplete: some of these files are missing."),
-  isDeletedUnderProcess: z.boolean().describe("True if a running etcd is writing to files that were deleted."),
+  isDeletedUnderProcess: z
+    .boolean()
+    .describe("True if a running etcd is writing to files that were deleted, moved or replaced."),
   owner: z.string().optional(),
   freeBytes: count.optional(),
   identity: identitySchema.optional().describe("The cluster and member IDs from the header of the write-ahead log."),

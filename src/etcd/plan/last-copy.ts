@@ -3,7 +3,7 @@
 import { advice, quorate, scriptBelow } from "../../core/advice";
 import { majorityOf } from "../../core/majority";
 import type { EtcdBlocker } from "../etcd-plan";
-import { etcdOf, keptMembers, type Planning } from "../planning";
+import { etcdOf, keptMembers, type Planning, runsBesideCopy } from "../planning";
 import { blocker, firstNode, type PlanPart, refuse } from "./plan-part";
 
 /** A snapshot hangs, because it opens the database by its path again. etcd is frozen during the copy, so that no write tears it. */
@@ -37,7 +37,11 @@ export function withLastCopyRescue<T extends PlanPart>(planning: Planning, part:
 
 function lastCopyBlocker(planning: Planning): EtcdBlocker {
   const restore = quorate("restore", "--snapshot", "FILE", "--roll-back");
-  const nextStep = advice`run these lines as root on one member now, copy the printed file to this machine, stop etcd on every member, and run ${restore}; files that were only renamed within one disk can be renamed back instead; if etcd has already exited, run ${quorate("preview")} again${scriptBelow(copyOpenDatabase)}`;
+  const hasOtherFiles = planning.assessment.members.some(({ node }) => runsBesideCopy(etcdOf(planning, node)));
+  const restart = hasOtherFiles
+    ? "; if the data directory now has the data that you want, restart etcd after the copy instead"
+    : "";
+  const nextStep = advice`run these lines as root on one member now, copy the printed file to this machine, stop etcd on every member, and run ${restore}; files that were only renamed within one disk can be renamed back instead${restart}; if etcd has already exited, run ${quorate("preview")} again${scriptBelow(copyOpenDatabase)}`;
   const message = "every serving member's files were deleted or moved, so the data may be lost as soon as etcd exits";
   return {
     ...blocker("etcd-quorum-would-be-lost", firstNode(planning), message, nextStep),

@@ -11,6 +11,7 @@ import { requireAccess } from "./access";
 import { assessEtcd } from "./assess";
 import { discardMisroutedAnswers } from "./assess/misrouting";
 import { withRetiredVoters } from "./assess/retired-voters";
+import { discardStaleCopies } from "./assess/stale-copies";
 import { unsafeStartBlocker } from "./assess/unsafe-start";
 import { driftsOf, notesOf } from "./findings";
 import { withLastCopyRescue } from "./last-copy";
@@ -34,7 +35,8 @@ export function assess(given: EtcdPlanInput): Planning {
   const merged = withRetiredVoters(given);
   // Ties between nodes are broken by name, whatever order the probes finished in.
   const views = [...merged.views].sort((a, b) => (a.node < b.node ? -1 : 1));
-  const input = withAcceptedRollBack({ ...merged, views: discardMisroutedAnswers(merged.etcd, views) });
+  const routed = { ...merged, views: discardMisroutedAnswers(merged.etcd, views) };
+  const input = withAcceptedRollBack({ ...routed, views: discardStaleCopies(routed) });
   const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
   return planningOf(input, assessment);
 }

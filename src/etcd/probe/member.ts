@@ -12,7 +12,7 @@ import * as answers from "./answers";
 import { parseCertificates } from "./certificates";
 import { parseMemberData } from "./data";
 import { parseLoggedMembers } from "./logged-members";
-import { withoutCopy } from "./lost-files";
+import { withReplacedFiles } from "./lost-files";
 import { runnerReaderOf } from "./runners";
 import type { MemberProbe, NodeWithoutEtcd } from "./runners/runner-reader";
 import { readMemberSettings } from "./runners/settings";
@@ -56,7 +56,7 @@ export function parseEtcdMember(
   const parsed = parseMemberSections(sections, cache);
   return {
     ...parsed,
-    data: withoutCopy(parsed.data, effective.running, probe, reader),
+    data: withReplacedFiles(parsed.data, effective.running, probe, reader),
     service: {
       ...readService(probe, definition, sections.service),
       ...knownFields({ quotaBytes: effective.running?.quotaBytes }),

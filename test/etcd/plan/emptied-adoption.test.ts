@@ -121,7 +121,9 @@ describe("an etcd without Kubernetes", () => {
     const copied = data({ createdAtSeconds: longAgo, directoryMarks: [78] });
     const restored = data({ directoryMarks: [78] });
     expect(refusals(history, [copied])).to.deep.equal([]);
-    expect(refusals(history, [data({ isDeletedUnderProcess: true })])).to.deep.equal(["etcd-quorum-would-be-lost"]);
+    expect(refusals(history, [data({ state: "empty", isDeletedUnderProcess: true })])).to.deep.equal([
+      "etcd-quorum-would-be-lost",
+    ]);
     // An emptied cluster looks like this too, once all its members were replaced.
     expect(refusals(history, [restored])).to.deep.equal(["etcd-forked"]);
     expect(plan(history, [restored]).blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${clusterId}@78`);
@@ -213,7 +215,7 @@ describe("a cluster without a recorded identity", () => {
   });
 
   it("is told how to rescue the data if its only member has lost its files while it runs", () => {
-    const { steps, blockers } = plan(oldState, [data({ isDeletedUnderProcess: true })]);
+    const { steps, blockers } = plan(oldState, [data({ state: "empty", isDeletedUnderProcess: true })]);
     expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-quorum-would-be-lost"]);
     expect(steps).to.deep.equal([]);
     expectWording(`${blockers[0]?.message}\n${blockers[0]?.nextStep}`);

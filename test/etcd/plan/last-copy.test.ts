@@ -5,18 +5,22 @@ import { Consents } from "../../../src/core/consent";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import {
   change,
+  data,
   declare,
   wiped as emptied,
+  fields,
   healthyViews,
   leaderless,
   membership,
   nodeNames,
+  nowSeconds,
   planInput,
+  service,
   stopped,
   wipedRunning,
 } from "./builders";
 
-const onCopy = (etcd) => ({ ...etcd, data: { ...etcd.data, state: "incomplete", isDeletedUnderProcess: true } });
+const onCopy = (etcd) => ({ ...etcd, data: { ...etcd.data, isDeletedUnderProcess: true } });
 
 describe("members that run on deleted files", () => {
   const names = nodeNames(3);
@@ -52,6 +56,28 @@ describe("members that run on deleted files", () => {
     const withoutQuorum = change(change(change(wiped(1), "cp-0", leaderless), "cp-1", emptied), "cp-2", emptied);
     for (const views of [change(wiped(2), "cp-2", emptied), withoutQuorum])
       expect(`${withConsent(views).blockers[0]?.nextStep}`).to.contain("kill -STOP");
+  });
+
+  it("are refused as emptied if the directory has the older cluster's data, as after a late mount", () => {
+    const [name] = names;
+    const late = change(
+      healthyViews(membership([name], { revision: 200 }), [name]),
+      name,
+      fields({ kubeSystem: { uid: "bbbbbbbb-1111-2222-3333-444444444444", createdAtSeconds: nowSeconds - 600 } }),
+      service({ hasProcess: false, state: "starting" }),
+      data({ writtenAtSeconds: nowSeconds - 900, createdAtSeconds: nowSeconds - 9e6 }),
+    );
+    const unrecorded = { backups: [], isOfStack: true };
+    const recorded = {
+      ...unrecorded,
+      lastClusterId: membership([name]).clusterId,
+      lastKubeSystem: "aaaaaaaa-1111-2222-3333-444444444444",
+    };
+    for (const history of [unrecorded, recorded]) {
+      const { blockers } = planEtcd(planInput(declare(1, "static-pod"), change(late, name, onCopy), { history }));
+      expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-forked"]);
+      expect(`${blockers[0].nextStep}`).to.contain("/var/lib/etcd");
+    }
   });
 
   const withLastRetired = (views) => {

@@ -1,16 +1,16 @@
-// Tests which present files count as a copy of the ones that etcd has open.
+// Tests when a member with data in its directory has lost the files that it writes to.
 
 import { expect } from "chai";
-import { withoutCopy } from "../../../src/etcd/probe/lost-files";
+import { withReplacedFiles } from "../../../src/etcd/probe/lost-files";
 
-describe("the files in the directory of a member that writes to other files", () => {
+describe("the open files of a member whose directory has other files", () => {
   const data = { directory: "/var/lib/etcd", state: "present", isDeletedUnderProcess: true };
   const judge = (running) =>
-    withoutCopy(data, running, { settings: { node: "cp-0", dataDirectory: data.directory } }, {});
+    withReplacedFiles(data, running, { settings: { node: "cp-0", dataDirectory: data.directory } }, {});
 
-  it("are incomplete if it was started on them, or if that is unknown", () => {
+  it("are lost if it was started on them, or if that is unknown", () => {
     for (const running of [{ dataDirectory: data.directory }, undefined])
-      expect(judge(running)).to.include({ state: "incomplete", isDeletedUnderProcess: true });
+      expect(judge(running)).to.include({ state: "present", isDeletedUnderProcess: true });
   });
 
   it("are not lost if it was started on another data or WAL directory", () => {

@@ -140,7 +140,7 @@ describe("an observation that reuses sections", function () {
       const data = async () => valueIn((await check.observe()).etcd)?.data;
       expect(await data()).to.include({ state: "present", isDeletedUnderProcess: false });
       await check.expectNoticed("etcd-data", () => sh(command));
-      expect(await data()).to.include({ state: "incomplete", isDeletedUnderProcess: true });
+      expect(await data()).to.include({ state: "present", isDeletedUnderProcess: true });
     });
 
   it("does not count the files that a member has replaced itself", async () => {

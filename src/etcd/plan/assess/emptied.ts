@@ -150,7 +150,9 @@ function compareCreation(facts: Facts, quorum: EtcdQuorum, recordedSeconds: numb
 
 /** No log is left to show a mark then. The plan has no step, and says how to rescue the data. */
 function runsOnDeletedFiles({ etcd, views }: Facts): boolean {
-  const deleted = views.filter((view) => view.etcd.data.isDeletedUnderProcess).map(({ node }) => node);
+  const deleted = views
+    .filter(({ etcd: { data } }) => data.isDeletedUnderProcess && data.state !== "present")
+    .map(({ node }) => node);
   return Object.keys(etcd.members).every((node) => deleted.includes(node));
 }
 

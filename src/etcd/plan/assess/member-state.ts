@@ -162,10 +162,9 @@ function judgeResponding(
   // Deleted data is lost even if the member still has a leader. etcd purges old files every 30 s and exits if their directory is
   // missing. Source: etcd server/etcdserver/server.go purgeFile, purgeFileInterval.
   if (etcd.data.isDeletedUnderProcess) {
-    const fate =
-      etcd.data.state === "incomplete"
-        ? "were deleted or replaced, so its next start will not find what it writes"
-        : "were deleted, and it will exit within 30 s";
+    const fate = ["present", "incomplete"].includes(etcd.data.state)
+      ? "were deleted or replaced, so its next start will not find what it writes"
+      : "were deleted, and it will exit within 30 s";
     return { state: "wiped-running", evidence: [reported, `its files in ${member.dataDirectory} ${fate}`] };
   }
   // The status and the files are read at different times. The next observation shows whether the member has exited or started.
