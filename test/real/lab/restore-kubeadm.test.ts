@@ -116,11 +116,12 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
         await pulumi("preview", "--refresh", "--expect-no-changes");
         extendEtcd(project, { restore: undefined });
         await pulumi("up", "--yes");
-        await project.succeed("backup", "create", "-s", project.stack);
       });
 
     if (nodes === 1)
       it("rolls the running cluster back to the backup", async () => {
+        // The newest backup was restored already, and a repeat needs its own consent.
+        await project.succeed("backup", "create", "-s", project.stack);
         await lab.kubectl("delete secret login -n shop");
         await lab.kubectl("create configmap later -n shop");
         const report = path.join(project.folder, "report.html");
