@@ -4,7 +4,7 @@
 
 import { quotaOf, usedShareMax } from "../database-size";
 import type { EtcdBlocker } from "../etcd-plan";
-import { answered } from "../observation";
+import { answered, type EtcdStatus } from "../observation";
 import { databaseBytesOn, etcdOf, healthyVoters, type Planning, type QuorumPlanning } from "../planning";
 import { compact } from "../steps/compact";
 import { defragment } from "../steps/defragment";
@@ -99,14 +99,29 @@ function sizesOf(planning: Planning, node: string) {
   const status = answered(etcd?.status);
   if (status === undefined) return undefined;
   const quota = raisedQuota(planning, node) ?? quotaOf(etcd);
-  return { size: status.dbSizeBytes, inUse: status.dbSizeInUseBytes, quota, version: status.version };
+  const inUse = sizeInUse(status) === undefined ? undefined : smallestSizeInUse(planning);
+  return { size: status.dbSizeBytes, inUse, quota };
+}
+
+/** Returns the size in use if it is reliable. etcd 3.3 does not report it, and 3.4 reports a stale value after a compaction. */
+function sizeInUse({ dbSizeInUseBytes, version }: EtcdStatus): number | undefined {
+  return isAtLeast(version, [3, 5, 0]) ? dbSizeInUseBytes : undefined;
+}
+
+/**
+ * All voters have the same data. But only the member that was asked to compact counts the last pages as free at once. The others do so
+ * at their next write, which the alarm prevents.
+ */
+function smallestSizeInUse(planning: Planning): number {
+  const statuses = healthyVoters(planning).flatMap(({ node }) => answered(etcdOf(planning, node)?.status) ?? []);
+  return Math.min(...statuses.flatMap((status) => sizeInUse(status) ?? []));
 }
 
 function isFragmented(planning: Planning, node: string): boolean {
   const sizes = sizesOf(planning, node);
   if (sizes === undefined) return false;
   const isAtQuota = sizes.size > sizes.quota * usedShareMax;
-  if (!reportsSizeInUse(sizes)) return isAtQuota;
+  if (sizes.inUse === undefined) return isAtQuota;
   const freeBytesMax = isAtQuota ? sizes.size * freeShareLeft : Math.max(sizes.size * freeShareMax, freeBytesLeft);
   return sizes.size - sizes.inUse > freeBytesMax;
 }
@@ -114,14 +129,7 @@ function isFragmented(planning: Planning, node: string): boolean {
 /** Returns the size limit to check after defragmenting, for etcd versions that do not reliably report the size in use. */
 function sizeKnownOnlyAfter(planning: Planning, node: string): number | undefined {
   const sizes = sizesOf(planning, node);
-  return sizes === undefined || reportsSizeInUse(sizes) ? undefined : Math.floor(sizes.quota * usedShareMax);
-}
-
-type Sizes = NonNullable<ReturnType<typeof sizesOf>>;
-
-/** Checks whether the size in use is reliable. etcd 3.3 does not report it, and 3.4 reports a stale value after a compaction. */
-function reportsSizeInUse(sizes: Sizes): sizes is Sizes & { readonly inUse: number } {
-  return sizes.inUse !== undefined && isAtLeast(sizes.version, [3, 5, 0]);
+  return sizes === undefined || sizes.inUse !== undefined ? undefined : Math.floor(sizes.quota * usedShareMax);
 }
 
 /** Returns a blocker if compaction and defragmentation cannot free enough space on a node. */

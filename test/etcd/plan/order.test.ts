@@ -196,8 +196,17 @@ describe("planEtcd with a full database and a lagging member", () => {
     const views = nodeNames(3).reduce((all, node) => change(all, node, alarm, compactedAt(999), full), leader("cp-1"));
     const loose = status({ dbSizeBytes: 100, dbSizeInUseBytes: 91, dbQuotaBytes: 100 });
     const { steps, blockers } = plan(declare(3), change(views, "cp-2", loose));
-    expect(labels(steps).filter((step) => step.startsWith("etcdDefragment"))).to.deep.equal(["etcdDefragment cp-2"]);
+    expect(labels(steps).filter((step) => step.startsWith("etcdDefragment"))).to.include("etcdDefragment cp-2");
     expect(blockers.map(({ reason }) => reason)).not.to.include("etcd-still-full");
+  });
+
+  it("defragments a member whose size in use dates from before the compaction", () => {
+    const done = status({ dbSizeBytes: 208_896, dbSizeInUseBytes: 200_704, dbQuotaBytes: 4_000_000 });
+    const stale = status({ dbSizeBytes: 4_083_712, dbSizeInUseBytes: 3_907_584, dbQuotaBytes: 4_000_000 });
+    const views = nodeNames(3).reduce((all, node) => change(all, node, alarm, compactedAt(999), done), leader("cp-1"));
+    const { steps, blockers } = plan(declare(3), change(views, "cp-1", stale));
+    expect(blockers).to.deep.equal([]);
+    expect(labels(steps).slice(1)).to.deep.equal(["etcdDefragment cp-1", "etcdDisarmAlarms cp-0"]);
   });
 
   it("does not defragment a nearly empty database again for its few free pages", () => {
