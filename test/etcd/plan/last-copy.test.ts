@@ -80,6 +80,15 @@ describe("members that run on deleted files", () => {
     }
   });
 
+  it("are not healthy, and not restarted, while no process has the directory's files open [guard: trust-member-on-other-files]", () => {
+    const views = change(wiped(0), "cp-2", service({ hasProcess: false, state: "starting" }));
+    for (const definitionDrifts of [{}, { "cp-2": "its manifest differs" }]) {
+      const { steps, assessment } = planEtcd(planInput(declare(3, "static-pod"), views, { definitionDrifts }));
+      expect(assessment.members.map(({ state }) => state)).to.deep.equal(["voting", "voting", "starting"]);
+      expect(steps.map(({ kind }) => kind)).to.deep.equal(["etcdWaitForMember"]);
+    }
+  });
+
   const withLastRetired = (views) => {
     const { members, ...etcd } = declare(3);
     const { "cp-2": last, ...kept } = members;

@@ -37,6 +37,10 @@ describe("a stopped kubeadm node whose etcd manifest names another directory", f
   it("is not in sync while a copy has taken the place of the directory that its container has mounted", async () => {
     await shell("mv /var/lib/etcd /var/lib/mounted; cp -a /var/lib/mounted /var/lib/etcd");
     await lab.kubectl("create configmap after-copy");
+    // For ten minutes, the container may come from an earlier manifest, which mounted another directory.
+    await shell("touch $manifests/etcd.yaml");
+    expect(await cluster.expect(2, "doctor")).to.contain("do not restart it");
+    await shell("touch -d '11 minutes ago' $manifests/etcd.yaml");
     expect(await cluster.expect(3, "up", "--yes"))
       .to.contain("wiped-running")
       .and.to.contain("kill -STOP");

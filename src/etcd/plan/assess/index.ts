@@ -112,15 +112,12 @@ function applyConsent(etcd: EtcdDeclaration, member: AssessedMember, views: read
  * so the member is restarted with the declared definition instead of being replaced.
  */
 function blameDefinition(member: AssessedMember, views: readonly EtcdNodeView[], drift?: string): AssessedMember {
-  const service = observedViews(views).find(({ node }) => node === member.node)?.etcd.service;
+  const { service, status } = observedViews(views).find(({ node }) => node === member.node)?.etcd ?? {};
   // A container that never starts, as with a mistyped image, has no restarts.
-  const hasNoProcess = service?.hasProcess === false;
+  const isFailing = status?.kind !== "seen" && ((service?.restarts ?? 0) > 0 || service?.hasProcess === false);
   const isLooping =
-    ["crash-looping", "start-failed"].includes(member.state) ||
-    (member.state === "starting" && ((service?.restarts ?? 0) > 0 || hasNoProcess));
-  // With a mistyped image no container is created, so no restart is ever counted.
-  const isNeverStarted = member.state === "starting" && service?.hasProcess === false;
-  if (drift === undefined || !(isLooping || isNeverStarted)) return member;
+    ["crash-looping", "start-failed"].includes(member.state) || (member.state === "starting" && isFailing);
+  if (drift === undefined || !isLooping) return member;
   return { ...member, state: "stopped", evidence: [`it does not stay running, and ${drift}`, ...member.evidence] };
 }
 

@@ -27,6 +27,7 @@ import { isLongRunning, withTimeouts } from "./timeouts";
 const restartsMax = 3;
 /** A voter that lags by more revisions than this is `behind`. Source: etcd SnapshotCatchUpEntries, 5000 entries. */
 const lagRevisionsMax = 5000;
+const otherFilesWarning = "if this lasts, etcd runs on other files: do not restart it, or it loses what it has written";
 
 /** A member's state and the evidence for it. */
 interface MemberVerdict {
@@ -169,7 +170,7 @@ function judgeResponding(
   }
   // The status and the files are read at different times. The next observation shows whether the member has exited or started.
   if (!status.isLearner && hasNoDataInUse(etcd, member.name))
-    return { state: "starting", evidence: [reported, ownEvidence(etcd)] };
+    return { state: "starting", evidence: [reported, ownEvidence(etcd), otherFilesWarning] };
   const isListed = quorum.nodes.includes(member.node);
   if (!isListed && status.leaderId === undefined) return { state: "isolated", evidence: [reported] };
   if (status.leaderId !== undefined && !isSameId(status.leaderId, quorum.leaderId)) {

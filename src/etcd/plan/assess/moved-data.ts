@@ -4,6 +4,7 @@ import { dirname } from "node:path/posix";
 import { answered, type EtcdObservation } from "../../observation";
 import { isEmptyStore } from "../adopt";
 import { runsAnotherMember } from "./emptied";
+import { isServingElsewhere } from "./unused-data";
 
 /** If the declared directory was given up for longer than this, the cluster may have run on other data in between. */
 export const gapSecondsMax = 3600;
@@ -39,11 +40,12 @@ export function findMovedData(etcd: EtcdObservation, name: string): string | und
   return etcd.service.hasProcess || isDefault || isEmpty ? undefined : used;
 }
 
-/** Checks whether a member's declared directory lacks its files, and nothing shows that the member uses another directory. */
+/** Checks whether a responding member's files are not in its declared directory, and nothing shows that it is meant to use another. */
 export function hasNoDataInUse(etcd: EtcdObservation, name: string): boolean {
   const { data, service, settings } = etcd;
   // A running member whose files are incomplete may have its WAL in an undeclared directory.
   const lacksFiles = data.state === "incomplete" ? !service.hasProcess : !["present", "unknown"].includes(data.state);
   const used = (settings?.running ?? settings?.configured)?.dataDirectory ?? data.directory;
-  return lacksFiles && used === data.directory && findMovedData(etcd, name) === undefined;
+  // guard: trust-member-on-other-files
+  return (lacksFiles || isServingElsewhere(etcd)) && used === data.directory && findMovedData(etcd, name) === undefined;
 }

@@ -3,6 +3,7 @@
 
 import { knownFields } from "../../../core/known-fields";
 import { decodeBytes, recordsOf, valuesOf } from "../../../core/probe-output";
+import type { StaleMount } from "../../../nodes/container-observation";
 import { manifestFileName } from "../../../nodes/declaration";
 import { etcdContainer } from "../../../nodes/etcd/pod";
 import { versionedImage } from "../../../nodes/image";
@@ -86,15 +87,20 @@ function readDefinition(name: string, probe: MemberProbe): EtcdDefinition {
   return { ...definitionOf(state, read, obstacle && { obstacle }), ...knownFields({ pausedImage }) };
 }
 
-/** A container from an older manifest may have mounted another path on purpose. */
+/** A container that is about to be replaced may have mounted another path on purpose. */
 function hasFormerDirectory(pod: string, { node, settings, hasProcess }: MemberProbe): boolean {
+  const isStale = ({ pod: owner, path }: StaleMount): boolean =>
+    owner === pod && `${settings.dataDirectory}/`.startsWith(`${path}/`);
+  const isReplaced = valueIn(node.containers)?.staleMounts?.some(isStale) === true;
+  return hasProcess === false && isReplaced && !isAwaitingNewPod(pod, node);
+}
+
+/** Checks whether the manifest was recently written, and the kubelet has yet to act on it. It may take over a minute to stop the old pod. */
+function isAwaitingNewPod(pod: string, node: MemberProbe["node"]): boolean {
   const manifest = manifestInPlace(pod, valueIn(node.manifests) ?? []);
   const [newest] = containersOf(node, pod) ?? [];
-  if (hasProcess !== false || manifest === undefined || newest === undefined) return false;
-  const isReplaced = (valueIn(node.containers)?.staleMounts ?? []).some(
-    (mount) => mount.pod === pod && `${settings.dataDirectory}/`.startsWith(`${mount.path}/`),
-  );
-  return isReplaced && !isFromOlderManifest(manifest, newest);
+  if (manifest === undefined || newest === undefined || !isFromOlderManifest(manifest, newest)) return false;
+  return (valueIn(node.host)?.timeSeconds ?? 0) - manifest.modifiedAtSeconds < crashLoopSecondsMax;
 }
 
 function readService(pod: string, probe: MemberProbe, definition: EtcdDefinition): ServiceState {
@@ -120,15 +126,8 @@ function readService(pod: string, probe: MemberProbe, definition: EtcdDefinition
   const createdAtSeconds = newest?.createdAtSeconds ?? 0;
   // The runtime gives the reason "Unknown" to a container that a reboot ended. That is no failed start.
   const isRecent = nowSeconds - createdAtSeconds < crashLoopSecondsMax && newest?.reason !== "Unknown";
-  const manifests = node.manifests.kind === "seen" ? node.manifests.value : [];
-  const manifest = manifestInPlace(pod, manifests);
-  // A crash loop of the previous pod says nothing about the new one. The kubelet may take over a minute to stop the old pod.
-  const isAwaitingNewPod =
-    newest !== undefined &&
-    manifest !== undefined &&
-    isFromOlderManifest(manifest, newest) &&
-    nowSeconds - manifest.modifiedAtSeconds < crashLoopSecondsMax;
-  if (isAwaitingNewPod)
+  // A crash loop of the previous pod says nothing about the new one.
+  if (isAwaitingNewPod(pod, node))
     return {
       state: "starting",
       isPaused: false,
