@@ -169,6 +169,7 @@ function judgeResponding(
     return { state: "wiped-running", evidence: [reported, `its files in ${member.dataDirectory} ${fate}`] };
   }
   // The status and the files are read at different times. The next observation shows whether the member has exited or started.
+  // guard: trust-member-on-other-files
   if (!status.isLearner && hasNoDataInUse(etcd, member.name))
     return { state: "starting", evidence: [reported, ownEvidence(etcd), otherFilesWarning] };
   const isListed = quorum.nodes.includes(member.node);

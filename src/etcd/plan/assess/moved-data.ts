@@ -46,6 +46,5 @@ export function hasNoDataInUse(etcd: EtcdObservation, name: string): boolean {
   // A running member whose files are incomplete may have its WAL in an undeclared directory.
   const lacksFiles = data.state === "incomplete" ? !service.hasProcess : !["present", "unknown"].includes(data.state);
   const used = (settings?.running ?? settings?.configured)?.dataDirectory ?? data.directory;
-  // guard: trust-member-on-other-files
   return (lacksFiles || isServingElsewhere(etcd)) && used === data.directory && findMovedData(etcd, name) === undefined;
 }
