@@ -65,6 +65,7 @@ describe("members that run on deleted files", () => {
       name,
       fields({ kubeSystem: { uid: "bbbbbbbb-1111-2222-3333-444444444444", createdAtSeconds: nowSeconds - 600 } }),
       service({ hasProcess: false, state: "starting" }),
+      fields({ settings: { configured: { name, dataDirectory: "/var/lib/etcd" } } }),
       data({ writtenAtSeconds: nowSeconds - 900, createdAtSeconds: nowSeconds - 9e6 }),
     );
     const unrecorded = { backups: [], isOfStack: true };
@@ -73,10 +74,29 @@ describe("members that run on deleted files", () => {
       lastClusterId: membership([name]).clusterId,
       lastKubeSystem: "aaaaaaaa-1111-2222-3333-444444444444",
     };
+    const volumeMounts = [{ name: "data", mountPath: "/var/lib/etcd" }];
+    const containers = [
+      { name: "etcd", image: "etcd:3.5.21", command: ["etcd", "--data-dir=/var/lib/etcd"], volumeMounts },
+    ];
+    const volumes = [{ name: "data", hostPath: { path: "/var/lib/etcd" } }];
+    const pods = {
+      [name]: { apiVersion: "v1", kind: "Pod", metadata: { name: "etcd" }, spec: { containers, volumes } },
+    };
     for (const history of [unrecorded, recorded]) {
-      const { blockers } = planEtcd(planInput(declare(1, "static-pod"), change(late, name, onCopy), { history }));
+      const { blockers } = planEtcd(planInput(declare(1, "static-pod"), change(late, name, onCopy), { history, pods }));
       expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-forked"]);
       expect(`${blockers[0].nextStep}`).to.contain("/var/lib/etcd");
+    }
+  });
+
+  it("get the rescue lines without Kubernetes too, whatever the age and the marks of the copy", () => {
+    const [name] = names;
+    const cluster = membership([name]);
+    const recorded = { lastClusterId: cluster.clusterId, lastCreatedBySeconds: nowSeconds - 9e6, lastMarks: [77] };
+    const history = { backups: [], isOfStack: true, lastRevision: 900, ...recorded };
+    for (const copy of [{ directoryMarks: [78] }, { isLogPurged: true, directoryCreatedAtSeconds: nowSeconds - 100 }]) {
+      const views = change(healthyViews(cluster, [name]), name, fields({ kubeSystem: {} }), data(copy), onCopy);
+      expect(`${planEtcd(planInput(declare(1), views, { history })).blockers[0]?.nextStep}`).to.contain("kill -STOP");
     }
   });
 
@@ -87,6 +107,13 @@ describe("members that run on deleted files", () => {
       expect(assessment.members.map(({ state }) => state)).to.deep.equal(["voting", "voting", "starting"]);
       expect(steps.map(({ kind }) => kind)).to.deep.equal(["etcdWaitForMember"]);
     }
+  });
+
+  it("keep their vote if their manifest mounts no data directory, so that the drift is repaired", () => {
+    const configured = { dataDirectory: "/var/lib/etcd", unresolved: ["data-dir"] };
+    const unmounted = [service({ hasProcess: false, state: "starting" }), fields({ settings: { configured } })];
+    const { assessment } = planEtcd(planInput(declare(3, "static-pod"), change(wiped(0), "cp-2", ...unmounted)));
+    expect(assessment.members[2].state).to.equal("voting");
   });
 
   const withLastRetired = (views) => {

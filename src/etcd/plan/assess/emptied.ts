@@ -128,6 +128,7 @@ function describeNamespace({ uid, createdAtSeconds }: KubeSystem): string {
 function compareCreation(facts: Facts, quorum: EtcdQuorum, recordedSeconds: number): string | undefined {
   const { history } = facts;
   if (quorum.clusterId !== history.lastClusterId && !quorum.isRestored) return undefined;
+  if (runsOnDeletedFiles(facts)) return undefined;
   const isLater = (seconds: number | undefined): seconds is number =>
     seconds !== undefined && seconds > recordedSeconds;
   const existed = `the stack's cluster already existed at ${toMinute(recordedSeconds)} UTC`;
@@ -138,7 +139,7 @@ function compareCreation(facts: Facts, quorum: EtcdQuorum, recordedSeconds: numb
   // guard: trust-cluster-of-new-directories
   if (isLater(oldest))
     return `it may have started empty: no member's directory is older than ${toMinute(oldest)} UTC, but ${existed}`;
-  if (sharesMark(quorum.marks, history.lastMarks) || runsOnDeletedFiles(facts)) return undefined;
+  if (sharesMark(quorum.marks, history.lastMarks)) return undefined;
   // guard: trust-cluster-without-recorded-mark
   if (history.lastMarks !== undefined)
     return "it may have been emptied or restored: no member's write-ahead log is recognized as one of the stack's cluster";
@@ -148,11 +149,9 @@ function compareCreation(facts: Facts, quorum: EtcdQuorum, recordedSeconds: numb
   return undefined;
 }
 
-/** No log is left to show a mark then. The plan has no step, and says how to rescue the data. */
+/** The directories then say nothing about the serving cluster. The plan has no step, and says how to rescue the data. */
 function runsOnDeletedFiles({ etcd, views }: Facts): boolean {
-  const deleted = views
-    .filter(({ etcd: { data } }) => data.isDeletedUnderProcess && data.state !== "present")
-    .map(({ node }) => node);
+  const deleted = views.filter((view) => view.etcd.data.isDeletedUnderProcess).map(({ node }) => node);
   return Object.keys(etcd.members).every((node) => deleted.includes(node));
 }
 

@@ -27,6 +27,7 @@ import { minimumRevisionOf } from "./minimum-revision";
 import { discardMisroutedAnswers } from "./misrouting";
 import { findQuorum, type QuorumResult } from "./quorum";
 import { allowForTimeouts, isTimedOut } from "./timeouts";
+import { isServingElsewhere } from "./unused-data";
 import { findMembership, knownPeerUrls } from "./voters";
 import { judgeLostQuorum } from "./without-quorum";
 
@@ -112,12 +113,13 @@ function applyConsent(etcd: EtcdDeclaration, member: AssessedMember, views: read
  * so the member is restarted with the declared definition instead of being replaced.
  */
 function blameDefinition(member: AssessedMember, views: readonly EtcdNodeView[], drift?: string): AssessedMember {
-  const { service, status } = observedViews(views).find(({ node }) => node === member.node)?.etcd ?? {};
+  const etcd = observedViews(views).find(({ node }) => node === member.node)?.etcd;
+  if (drift === undefined || etcd === undefined) return member;
   // A container that never starts, as with a mistyped image, has no restarts.
-  const isFailing = status?.kind !== "seen" && ((service?.restarts ?? 0) > 0 || service?.hasProcess === false);
+  const isFailing = ((etcd.service.restarts ?? 0) > 0 || !etcd.service.hasProcess) && !isServingElsewhere(etcd);
   const isLooping =
     ["crash-looping", "start-failed"].includes(member.state) || (member.state === "starting" && isFailing);
-  if (drift === undefined || !isLooping) return member;
+  if (!isLooping) return member;
   return { ...member, state: "stopped", evidence: [`it does not stay running, and ${drift}`, ...member.evidence] };
 }
 

@@ -45,6 +45,8 @@ export function hasNoDataInUse(etcd: EtcdObservation, name: string): boolean {
   const { data, service, settings } = etcd;
   // A running member whose files are incomplete may have its WAL in an undeclared directory.
   const lacksFiles = data.state === "incomplete" ? !service.hasProcess : !["present", "unknown"].includes(data.state);
+  // A manifest that mounts no data directory is drift, and is repaired as such.
+  const hasOtherFiles = isServingElsewhere(etcd) && !settings?.configured?.unresolved?.includes("data-dir");
   const used = (settings?.running ?? settings?.configured)?.dataDirectory ?? data.directory;
-  return (lacksFiles || isServingElsewhere(etcd)) && used === data.directory && findMovedData(etcd, name) === undefined;
+  return (lacksFiles || hasOtherFiles) && used === data.directory && findMovedData(etcd, name) === undefined;
 }

@@ -22,7 +22,9 @@ export function returnToDeclaredData(planning: Planning): readonly EtcdStep[] {
   const { node } = view;
   const isDrifted = definitionDrifts[node] !== undefined;
   const isConfigured = view.etcd.settings?.configured?.dataDirectory === view.etcd.data.directory;
-  const isRestarting = isConfigured && runnerOf(planning).isPod && view.etcd.service.state === "starting";
+  // If the directory was replaced under the container, the manifest is unchanged, and the kubelet restarts nothing.
+  const hasNewManifest = isConfigured && runnerOf(planning).isPod && !view.etcd.data.isDeletedUnderProcess;
+  const isRestarting = hasNewManifest && view.etcd.service.state === "starting";
   if (!isDrifted && !isRestarting) return [];
   // guard: return-to-outdated-directory
   if (!hasNewestData(planning, view) || (isDrifted && mayHaveRunElsewhere(view, quorum))) return [];
