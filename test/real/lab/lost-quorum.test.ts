@@ -70,14 +70,15 @@ class Outage {
   /** Expects `doctor` to report this finding, with and without the stack. Default: the lost quorum as a top-level fault. */
   async expectDoctorSays(
     finding = /^ {2}node1: no quorum: .*(quorum is lost|does not restore on its own)/m,
+    withoutProject = finding,
   ): Promise<void> {
     const named = this.lab.hosts.flatMap(({ name }) => ["--node", `${name}=${name}`]);
-    for (const args of [
-      ["--stack", this.project.stack],
-      [...named, "--ssh-config", this.lab.sshConfig],
+    for (const [expected, ...args] of [
+      [finding, "--stack", this.project.stack],
+      [withoutProject, ...named, "--ssh-config", this.lab.sshConfig],
     ]) {
       const { output } = await this.project.run("doctor", ...args);
-      expect(output).to.match(finding).and.not.to.contain("(unit-fails)");
+      expect(output).to.match(expected).and.not.to.contain("(unit-fails)");
     }
   }
 
@@ -197,7 +198,10 @@ async function twoGoneForGood(outage: Outage, timeZone: string): Promise<void> {
       (await node1.run("systemctl show etcd -p ActiveState")).includes("=activating"),
     );
     // A silent member does not show whether the unreachable nodes have a quorum, so the advice covers both cases.
-    await outage.expectDoctorSays(/bring node2 and node3 back first; .*`quorate retire node2 node3`/);
+    await outage.expectDoctorSays(
+      /bring node2 and node3 back first; .*`quorate retire node2 node3`/,
+      /bring node2 and node3 back first; .*keep them off.*quorate restore --survivor node1 /s,
+    );
   }
   outage.declareOnly(node1);
   outage.edit((config) =>
