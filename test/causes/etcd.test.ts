@@ -308,3 +308,17 @@ describe("etcd's damaged data", () => {
     expect(placesOf({ clues })).to.be.empty;
   });
 });
+
+describe("a member that the cluster rejects", () => {
+  const clues = unit("etcd", "error validating peerURLs: member count is unequal", "logged");
+
+  it("is reported from its job's log while it is down", () => {
+    expect(placesOf({ ...members({ etcd: stopped(voterEtcd(cluster, "cp-0")) }), clues })).to.deep.equal([
+      "cp-0 etcd-member-removed",
+    ]);
+  });
+
+  it("is not reported once it has joined again", () => {
+    expect(placesOf({ ...members(), clues })).to.be.empty;
+  });
+});

@@ -2,6 +2,7 @@
 
 import type { Cause } from "../cause";
 import { matchServerErrors, matchUnitErrors } from "../log-search";
+import { memberOf } from "./member";
 
 const rejection =
   /(the member has been permanently removed from the cluster|member [0-9a-f]+ has already been bootstrapped|request cluster ID mismatch|cluster ID mismatch|member count is unequal)/i;
@@ -14,13 +15,15 @@ export const etcdMemberRemoved: Cause = {
     act: "Add it again as a new member with an empty data directory. `quorate up` does this in the right order.",
     avoid: "Do not start it with `--initial-cluster-state=new`: it would create a separate cluster.",
   },
-  find: (node) =>
-    [...matchServerErrors(node, rejection), ...matchUnitErrors(node, ["etcd"], rejection)]
-      .slice(0, 1)
-      .map(({ match, line }) => ({
-        about: "etcd",
-        cause: `the etcd cluster rejects this member: ${match[1]}`,
-        evidence: line,
-        nextStep: "add it again as a new member",
-      })),
+  find(node) {
+    // A job's log keeps the errors from before the member joined again.
+    const isServing = memberOf(node)?.read.kind === "seen";
+    const logged = isServing ? [] : matchUnitErrors(node, ["etcd"], rejection);
+    return [...matchServerErrors(node, rejection), ...logged].slice(0, 1).map(({ match, line }) => ({
+      about: "etcd",
+      cause: `the etcd cluster rejects this member: ${match[1]}`,
+      evidence: line,
+      nextStep: "add it again as a new member",
+    }));
+  },
 };
