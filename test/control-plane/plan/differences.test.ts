@@ -121,6 +121,28 @@ describe("the differences from the declaration", function () {
     expect(site.live("cp-1", apiServer)).to.contain("--allow-privileged=false");
   });
 
+  for (const seconds of [0, 25, 40])
+    it(`keeps a stricter setting that was made ${seconds} s ago, while the kubelet replaces the pod`, async () => {
+      const site = await Site.adopted(3);
+      site.world = advance(injectFault(site.world, hardened("cp-1")), seconds);
+      expect(writesOf((await repairs(site)).applied)).to.deep.equal([]);
+      expect(site.live("cp-1", apiServer)).to.contain("--allow-privileged=false");
+    });
+
+  for (const pod of [apiServer, "etcd"])
+    it(`repairs a typo that was made just now in the only ${pod}`, async () => {
+      const site = await Site.adopted(1);
+      const path = ["spec", "containers", 0, "command", 0];
+      site.world = injectFault(site.world, {
+        kind: "manifest-set",
+        node,
+        fileName: `${pod}.yaml`,
+        path,
+        value: "typo",
+      });
+      await site.settles();
+    });
+
   it("repairs first, and then reverts ordinary drift and applies edits [guard: repair-before-changes]", async () => {
     const site = await siteWithFiles();
     site.inject(change(kubeadmPaths.kubeletFlags, "--v=2", "--v=6"), restart("kubelet"));

@@ -2,6 +2,7 @@
 //
 //   evidence                                          repaired
 //   the reader has not loaded the difference          all of it, because that disturbs nothing
+//   the kubelet is loading it, and it is at stake     only what is known to be wrong, until the new pod has run
 //   an error or a cause names settings                those settings
 //   the reader fails, and one setting is at stake     all of it
 //   the reader fails, and several are at stake        only the ordinary settings
@@ -17,6 +18,8 @@ import { outdatedBecause } from "../../../nodes/container-diff";
 import { isMembershipChange } from "../../../nodes/files/formats";
 import { observedFile, observedUnit, readerStart } from "../../../nodes/files/readers";
 import { containersOf, type NodeObservation, valueIn } from "../../../nodes/observation";
+import { manifestOf } from "../../../nodes/plan/drift";
+import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { containersIn } from "../../../nodes/pod";
 import { moveOf } from "../certificates/names";
 import { mainContainer, manifestPod } from "../changes/live-pod";
@@ -51,15 +54,19 @@ export function findFaults(
   stakeOf: StakeOf,
 ): NodeFaults {
   const failures = findFailures(at, differences, observations);
-  const { undecided } = failures;
+  const arriving = differences.filter(
+    (difference) => isArriving(difference) && difference.changes.some((own) => stakeOf(own, difference) !== "none"),
+  );
+  const undecided = [...failures.undecided, ...arriving.map(({ subject }) => subject)];
   const faults = new Map<Difference, Fault>();
   const open = differences.filter((difference) => !isBeingLoaded(difference));
   for (const difference of open) {
-    const fault = findOwnFault(difference, failures);
+    const isUntried = runsDeclaredPod(difference) && !arriving.includes(difference);
+    const fault = isUntried ? whole : findOwnFault(difference, failures);
     if (fault !== undefined) faults.set(difference, fault);
   }
   const doubtful: Difference[] = [];
-  for (const component of failures.failing) {
+  for (const component of failures.failing.filter((name) => !undecided.includes(name))) {
     const suspects = suspectsOf(at, component, differences, failures);
     if (isExplained(at, component, suspects, faults) || suspects.some(isBeingLoaded)) continue;
     const stakes = suspects.flatMap((difference) =>
@@ -91,7 +98,7 @@ export function findFaults(
 }
 
 function findOwnFault(difference: Difference, { errors, ofStarts, failing }: Failures): Fault | undefined {
-  const { at, part, subject, readers, changes } = difference;
+  const { part, subject, readers, changes } = difference;
   const evidence = [ofStarts, ...readers.map((reader) => errors.get(reader))].join("\n");
   if (part === "attributes") {
     const isDenied = /denied|not readable/i.test(evidence) && evidence.includes(subject);
@@ -102,7 +109,6 @@ function findOwnFault(difference: Difference, { errors, ofStarts, failing }: Fai
       ? whole
       : undefined;
   }
-  if (part === "manifest" && runsDeclaredPod(at, subject)) return whole;
   const isFaulty = (change: PropertyChange): boolean => isFatal(change, difference) || names(evidence, change);
   return changes.length === 0 || changes.some(isFaulty) ? { isFaulty } : undefined;
 }
@@ -111,8 +117,20 @@ function lacksOwnerRight(live: unknown, declared: unknown): boolean {
   return (Number.parseInt(String(declared), 8) & ~Number.parseInt(String(live), 8) & 0o500) !== 0;
 }
 
+/** Checks for a new manifest that a working kubelet has yet to try. It first stops the old pod, which can take a minute. */
+function isArriving(difference: Difference): boolean {
+  const { at, part, subject } = difference;
+  const file = part === "manifest" ? manifestOf(at.node, subject) : undefined;
+  if (file === undefined || !isWorking(at, "kubelet")) return false;
+  if (Math.abs(at.nowSeconds - file.modifiedAtSeconds) >= at.controlPlane.containerStartTimeoutSeconds) return false;
+  const [newest] = containersOf(at.node, subject) ?? [];
+  if (newest?.state === "running") return runsDeclaredPod(difference);
+  return newest === undefined || newest.reason === "ContainerCreating" || isFromOlderManifest(file, newest);
+}
+
 /** Checks whether the pod still runs as it is declared, and the kubelet has yet to try the live manifest. */
-function runsDeclaredPod({ node, declared }: FileNode, pod: string): boolean {
+function runsDeclaredPod({ at: { node, declared }, part, subject: pod }: Difference): boolean {
+  if (part !== "manifest") return false;
   const [live = {}, wanted = {}] = [manifestPod(node, pod), declared.staticPods[pod]];
   const running = (containersOf(node, pod) ?? []).filter(({ state }) => state === "running");
   const differsFrom = (from: typeof live): boolean =>
