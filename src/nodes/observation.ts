@@ -93,6 +93,7 @@ const manifestFileSchema = z.object({
   owner: z.string().describe("user:group"),
   mode: z.string().describe("Octal, four digits."),
   modifiedAtSeconds: seconds,
+  placedAtSeconds: seconds.optional().describe("The ctime, if it is later: `mv` and `cp -p` keep an old mtime."),
   content: manifestContentSchema,
 });
 

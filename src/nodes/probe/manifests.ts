@@ -64,14 +64,15 @@ function applyRejection(file: ManifestFile, refusal: KubeletRejection | undefine
 }
 
 function parseFile(record: readonly string[]): { readonly file: ManifestFile; readonly type: string } {
-  const [name, type, attributes, preciseTime, content] = record;
+  const [name, type, attributes, times, content] = record;
   const fileName = nameOfBytes(decodeBytes(name));
   const [user, group, uid, gid, mode, modifiedAt, size] = decodeText(attributes).trim().split(" ");
   const seconds = Number(modifiedAt);
   if (type === undefined || size === undefined || !/^[0-7]{1,5}$/.test(mode ?? "") || !Number.isSafeInteger(seconds)) {
     throw new Error(`could not read the attributes of ${JSON.stringify(fileName)}`);
   }
-  const precise = preciseTime === undefined ? Number.NaN : Number(decodeText(preciseTime).trim());
+  const [precise = Number.NaN, changed = Number.NaN] =
+    times === undefined ? [] : decodeText(times).split("/").map(Number);
   return {
     type,
     file: {
@@ -79,6 +80,7 @@ function parseFile(record: readonly string[]): { readonly file: ManifestFile; re
       owner: `${user === "UNKNOWN" ? uid : user}:${group === "UNKNOWN" ? gid : group}`,
       mode: (mode ?? "").padStart(4, "0"),
       modifiedAtSeconds: Math.floor(precise) === seconds ? precise : seconds,
+      ...(changed > seconds + placedWithinSeconds && { placedAtSeconds: changed }),
       content: contentOf(type, content, Number(size)),
     },
   };

@@ -129,6 +129,45 @@ describe("the differences from the declaration", function () {
       expect(site.live("cp-1", apiServer)).to.contain("--allow-privileged=false");
     });
 
+  it("keeps a fresh stricter setting although the start timeout is shorter than the old pod's shutdown", async () => {
+    const site = await Site.adopted(1);
+    site.controlPlane = { ...site.controlPlane, containerStartTimeoutSeconds: 30 };
+    site.world = injectFault(site.world, hardened());
+    expect(writesOf((await repairs(site)).applied)).to.deep.equal([]);
+  });
+
+  it("takes a manifest that was moved into place for a fresh one", async () => {
+    const site = await Site.adopted(1);
+    const seen = structuredClone(observeNode(injectFault(site.world, hardened()), node, site.controlPlane));
+    const file = seen.manifests.value.find(({ fileName }) => fileName === `${apiServer}.yaml`);
+    const history = { ...site.recorded, backups: [] };
+    const writes = () => writesOf(planOnce({ controlPlane: site.controlPlane, observations: [seen], history }).steps);
+    file.modifiedAtSeconds -= 600;
+    expect(writes()).to.deep.equal([`${node} ${apiServer}`]);
+    file.placedAtSeconds = file.modifiedAtSeconds + 600;
+    expect(writes()).to.deep.equal([]);
+  });
+
+  it("does not blame a stricter setting for a kubelet that starts no pods", async () => {
+    const site = await Site.adopted(1);
+    site.inject({ kind: "kubelet-ignores", node, what: "starts" }, hardened());
+    expect(writesOf((await repairs(site)).applied)).to.deep.equal([]);
+  });
+
+  it("keeps the hardening of a scheduler that is in back-off because its API server was down", async () => {
+    const site = await Site.adopted(3);
+    site.inject(edited(node, scheduler, "--leader-elect=true", "--profiling=false"));
+    site.inject(edited(node, apiServer, "apiserver.crt", "apiserver.ctr"));
+    expect(writesOf((await repairs(site)).applied)).to.deep.equal([`${node} ${apiServer}`]);
+  });
+
+  it("repairs a volume's type together with its path", async () => {
+    const site = await Site.adopted(1);
+    const [path, value] = [["spec", "volumes", 0, "hostPath"], { path: "/nope", type: "Directory" }];
+    site.inject({ kind: "manifest-set", node, fileName: `${scheduler}.yaml`, path, value });
+    await site.settles();
+  });
+
   for (const pod of [apiServer, "etcd"])
     it(`repairs a typo that was made just now in the only ${pod}`, async () => {
       const site = await Site.adopted(1);

@@ -39,6 +39,15 @@ describe("parseManifests", () => {
     ]);
   });
 
+  it("returns the ctime of a file that was moved into place", () => {
+    const placedAt = (times: string) => {
+      const stdout = `${record("a.yaml", "file", `${usual} ${usualPod.length}`, base64(times), base64(usualPod))}\n`;
+      return parseManifests(stdout, new Set()).map((file) => [file.modifiedAtSeconds, file.placedAtSeconds]);
+    };
+    expect(placedAt("1795255497.25/1795255497")).to.deep.equal([[1795255497.25, undefined]]);
+    expect(placedAt("1795255497.25/1795256000")).to.deep.equal([[1795255497.25, 1795256000]]);
+  });
+
   it("reports a file that the kubelet rejected as not a Pod, until the file is rewritten", () => {
     const path = "/etc/kubernetes/manifests/a.yaml";
     const error = JSON.stringify(`${path}: couldn't parse as pod(invalid "x"), please check config file`);

@@ -45,6 +45,9 @@ export interface NodeFaults {
 
 type StakeOf = (change: PropertyChange, difference: Difference) => Stake;
 
+/** The kubelet may need this long to stop the old pod of a changed manifest. */
+const podStopSeconds = 60;
+
 const whole: Fault = { isFaulty: () => true };
 
 export function findFaults(
@@ -109,7 +112,11 @@ function findOwnFault(difference: Difference, { errors, ofStarts, failing }: Fai
       ? whole
       : undefined;
   }
-  const isFaulty = (change: PropertyChange): boolean => isFatal(change, difference) || names(evidence, change);
+  const isWrong = (change: PropertyChange): boolean => isFatal(change, difference) || names(evidence, change);
+  // A volume's type must fit its path.
+  const hostPathOf = ({ path }: PropertyChange): string | undefined => /^.*\.hostPath(?=\.)/.exec(path)?.[0];
+  const volumes = changes.filter(isWrong).flatMap((change) => hostPathOf(change) ?? []);
+  const isFaulty = (change: PropertyChange): boolean => isWrong(change) || volumes.includes(hostPathOf(change) ?? "");
   return changes.length === 0 || changes.some(isFaulty) ? { isFaulty } : undefined;
 }
 
@@ -117,12 +124,14 @@ function lacksOwnerRight(live: unknown, declared: unknown): boolean {
   return (Number.parseInt(String(declared), 8) & ~Number.parseInt(String(live), 8) & 0o500) !== 0;
 }
 
-/** Checks for a new manifest that a working kubelet has yet to try. It first stops the old pod, which can take a minute. */
+/** Checks for a new manifest that a working kubelet has yet to try. */
 function isArriving(difference: Difference): boolean {
   const { at, part, subject } = difference;
   const file = part === "manifest" ? manifestOf(at.node, subject) : undefined;
   if (file === undefined || !isWorking(at, "kubelet")) return false;
-  if (Math.abs(at.nowSeconds - file.modifiedAtSeconds) >= at.controlPlane.containerStartTimeoutSeconds) return false;
+  const since = Math.max(file.placedAtSeconds ?? file.modifiedAtSeconds, readerStart(at.node, "kubelet") ?? 0);
+  const ageSeconds = Math.abs(at.nowSeconds - since);
+  if (ageSeconds >= Math.max(at.controlPlane.containerStartTimeoutSeconds, podStopSeconds)) return false;
   const [newest] = containersOf(at.node, subject) ?? [];
   if (newest?.state === "running") return runsDeclaredPod(difference);
   return newest === undefined || newest.reason === "ContainerCreating" || isFromOlderManifest(file, newest);
