@@ -75,7 +75,9 @@ export class Terminal {
       answered = shown.length;
       child.stdin.write(answer.press);
     });
-    const exitCode = await new Promise<number | null>((resolve) => child.once("close", resolve));
+    const code = await new Promise<number | null>((resolve) => child.once("close", resolve));
+    // `script` can exit 0 when the timeout kills it, so a command that hangs at a prompt would pass.
+    const exitCode = child.killed ? null : code;
     this.last = exitCode ?? 1;
     return { exitCode, output: shown.replaceAll(terminalControls, "") };
   }
