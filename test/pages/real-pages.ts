@@ -140,7 +140,8 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
     { types: "quorate undo", shows: /restored 1 manifest\b/ },
   ],
   "docs/how-to/full-disk.md": [
-    { types: "df -h", at: atNode, shows: /Avail/ },
+    // Revert the difference that `undo` left. In a later outage, that would need consent whenever the peers' pods are still starting.
+    { types: "df -h", at: atNode, before: type("quorate up -s prod --yes"), shows: /Avail/ },
     { types: "du -xh", at: atNode },
     { types: "journalctl --vacuum-size=200M", at: atNode, shows: /Vacuuming done/ },
   ],
