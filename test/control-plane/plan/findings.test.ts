@@ -79,6 +79,19 @@ describe("findFaults", () => {
     }
   });
 
+  it("reports only the timeout if neither the kubelet nor the etcd data could be observed", () => {
+    const timedOut = { kind: "unknown", reason: "it timed out" } as const;
+    const kindsWith = (state: "unknown" | "stopped") =>
+      faultsOn("cp-0", [], {
+        services: seen([service("containerd"), service("kubelet", { state })]),
+        manifests: timedOut,
+        etcdData: timedOut,
+        timedOut: ["manifests", "etcd-data", "services"],
+      }).map(({ kind }) => kind);
+    expect(kindsWith("unknown")).to.deep.equal(["observation-timeout"]);
+    expect(kindsWith("stopped")).to.include("etcd-data-unknown");
+  });
+
   it("reports missing static pods only on a node with a declared kubelet", () => {
     const bare = observed("cp-0", []);
     expectKinds(findFaults(nodes, [bare]), ["no-manifests"]);

@@ -63,9 +63,10 @@ function hasEtcdDefinition(node: ObservedNode, declared: NodeDeclaration): boole
 
 // A repair boots etcd if it starts etcd, starts or enables a service that runs pods, or writes an etcd manifest.
 function wouldBoot(node: ObservedNode, declared: NodeDeclaration, drifts: readonly NodeDrift[]): boolean {
-  const isBooterDown = (valueIn(node.services) ?? []).some(
-    ({ name, state }) => Object.hasOwn(declared.services, name) && canBootEtcdMember(name) && state !== "running",
-  );
+  // No repair starts a service whose state is unknown.
+  const isBooterDown = (valueIn(node.services) ?? [])
+    .filter(({ state }) => state !== "running" && state !== "unknown")
+    .some(({ name }) => Object.hasOwn(declared.services, name) && canBootEtcdMember(name));
   const isBooterDisabled = drifts.some(
     (drift) => drift.kind === "service-not-enabled" && canBootEtcdMember(drift.service),
   );
