@@ -148,6 +148,30 @@ describe("the differences from the declaration", function () {
     expect(writes()).to.deep.equal([]);
   });
 
+  it("keeps a stricter setting that was made while the runtime was stopped", async () => {
+    const site = await Site.adopted(3);
+    site.inject(stop("containerd"), hardened());
+    expect(writesOf((await repairs(site)).applied)).to.deep.equal([]);
+  });
+
+  it("keeps a fresh stricter setting if the kubelet's state is unknown", async () => {
+    const site = await Site.adopted(3);
+    const unseen: Fault = { kind: "section-unseen", node, section: "services", reason: "it timed out" };
+    site.world = [hardened(), unseen].reduce(injectFault, site.world);
+    expect(writesOf((await site.up()).applied)).to.deep.equal([]);
+  });
+
+  it("does not blame a stricter setting for an error that names no setting", async () => {
+    const site = await Site.adopted(3);
+    site.inject(hardened());
+    site.world = structuredClone(site.world);
+    site.world.nodes[node].files["/etc/kubernetes/pki/sa.pub"] = { kind: "file", isEmpty: true };
+    site.inject({ kind: "containers-stopped", node });
+    const { applied, plan } = await site.up();
+    expect(writesOf(applied)).to.deep.equal([]);
+    expect(plan.blockers.map(({ message }) => message).join()).to.contain("fails, but no error names a setting");
+  });
+
   it("does not blame a stricter setting for a kubelet that starts no pods", async () => {
     const site = await Site.adopted(1);
     site.inject({ kind: "kubelet-ignores", node, what: "starts" }, hardened());
@@ -356,7 +380,7 @@ describe("the differences from the declaration", function () {
 
   it("blames no setting for a crash while the quorum depends on members that it cannot see", async () => {
     const site = await Site.adopted(3);
-    site.world = advance(injectFault(site.world, hardened()), 60);
+    site.world = advance(injectFault(site.world, edited(node, apiServer, "InternalIP,", "")), 60);
     const [own, ...peers] = site.nodes.map((name) => structuredClone(observeNode(site.world, name, site.controlPlane)));
     const server = own.containers.value.containers.find(({ name }) => name === apiServer);
     Object.assign(server, { state: "exited", ready: false, attempt: 4, message: "exit status 1" });

@@ -23,8 +23,6 @@ import { valuesOf } from "./stakes";
 export interface Failures {
   /** The services and pods that fail by themselves, and not for a known cause outside their settings. */
   readonly failing: readonly string[];
-  /** The failing ones that have been started, have no known cause at all, and do not blame another component. */
-  readonly unexplained: readonly string[];
   /** The pods that do not work although what they need is up, and that have yet to show whether they fail. */
   readonly undecided: readonly string[];
   /** Component -> its last error. */
@@ -75,9 +73,6 @@ export function findFailures(
   const causesOf = (name: string) =>
     ofStarts.filter(({ about }) => about === "host" || about === componentOfService(name));
   const mayBeOfSettings = (name: string): boolean => causesOf(name).every(({ code = "" }) => ofSettings.test(code));
-  // A pod in the kubelet's back-off still shows the error of an outage that has ended.
-  const blamesOthers = (name: string): boolean => isPod(at, name) && isAboutOthers(statusOf(at, name).problem ?? "");
-  const wasNeverStarted = (name: string): boolean => isPod(at, name) && containersOf(node, name)?.length === 0;
   const failing = [
     ...down.filter((name) => wasTriedSince(at, name, since(name))),
     ...slow.filter((name) => secondsUnready(name) >= controlPlane.containerStartTimeoutSeconds),
@@ -85,7 +80,6 @@ export function findFailures(
   const hasAlarm = (answered(valueIn(node.etcd)?.alarms) ?? []).some(({ alarm }) => alarm === "NOSPACE");
   return {
     failing,
-    unexplained: failing.filter((name) => causesOf(name).length === 0 && !blamesOthers(name) && !wasNeverStarted(name)),
     undecided: idle.filter((name) => !failing.includes(name) && mayBeOfSettings(name)),
     errors: new Map(components.map((name) => [name, lastErrorOf(at, name)])),
     ofStarts: `${textOf(ofStarts)}\n${hasAlarm ? "--quota-backend-bytes ETCD_QUOTA_BACKEND_BYTES" : ""}`,

@@ -4,8 +4,8 @@
 //   the reader has not loaded the difference          all of it, because that disturbs nothing
 //   the kubelet is loading it, and it is at stake     only what is known to be wrong, until the new pod has run
 //   an error or a cause names settings                those settings
-//   the reader fails, and one setting is at stake     all of it
-//   the reader fails, and several are at stake        only the ordinary settings
+//   the reader fails, and one setting is at stake     all of it, unless that setting protects access or running pods
+//   the reader fails, and more is at stake            only the ordinary settings
 //   the reader is stopped, or fails for other reasons nothing
 
 import { misleadsProbe } from "../../../causes/pods/probe-elsewhere";
@@ -16,7 +16,7 @@ import { hostOfUrl } from "../../../core/url";
 import { identityFlags } from "../../../etcd/disagreements";
 import { outdatedBecause } from "../../../nodes/container-diff";
 import { isMembershipChange } from "../../../nodes/files/formats";
-import { observedFile, observedUnit, readerStart } from "../../../nodes/files/readers";
+import { observedFile, observedUnit, readerStart, withoutUnitSuffix } from "../../../nodes/files/readers";
 import { containersOf, type NodeObservation, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
@@ -79,8 +79,8 @@ export function findFaults(
     const families = new Set(
       risky.map(({ difference, change }) => `${difference.subject} ${familyOf(change, difference)}`),
     );
-    const isProtective = risky.some(({ stake }) => stake !== "unseen");
-    const isOnlySuspect = families.size <= 1 && (!isProtective || failures.unexplained.includes(component));
+    // The failure may have another cause, and a repair is not taken back.
+    const isOnlySuspect = families.size <= 1 && risky.every(({ stake }) => stake === "unseen");
     for (const difference of suspects) {
       const isOrdinary = (change: PropertyChange): boolean => stakeOf(change, difference) === "none";
       if (isOnlySuspect || difference.changes.every(isOrdinary)) faults.set(difference, whole);
@@ -124,12 +124,16 @@ function lacksOwnerRight(live: unknown, declared: unknown): boolean {
   return (Number.parseInt(String(declared), 8) & ~Number.parseInt(String(live), 8) & 0o500) !== 0;
 }
 
-/** Checks for a new manifest that a working kubelet has yet to try. */
+/** Checks for a new manifest that the kubelet has yet to try, and may try by itself. */
 function isArriving(difference: Difference): boolean {
   const { at, part, subject } = difference;
   const file = part === "manifest" ? manifestOf(at.node, subject) : undefined;
-  if (file === undefined || !isWorking(at, "kubelet")) return false;
-  const since = Math.max(file.placedAtSeconds ?? file.modifiedAtSeconds, readerStart(at.node, "kubelet") ?? 0);
+  const isSeen = at.node.services.kind === "seen";
+  if (file === undefined || (isSeen && !isWorking(at, "kubelet"))) return false;
+  // The wait begins when the kubelet and the runtime have started. If that is unknown, it may have just begun.
+  const runners = ["kubelet", ...Object.keys(at.declared.services).map(withoutUnitSuffix).filter(runsPods)];
+  const starts = runners.map((name) => (isSeen ? (readerStart(at.node, name) ?? 0) : at.nowSeconds));
+  const since = Math.max(file.placedAtSeconds ?? file.modifiedAtSeconds, ...starts);
   const ageSeconds = Math.abs(at.nowSeconds - since);
   if (ageSeconds >= Math.max(at.controlPlane.containerStartTimeoutSeconds, podStopSeconds)) return false;
   const [newest] = containersOf(at.node, subject) ?? [];

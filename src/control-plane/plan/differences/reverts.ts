@@ -100,7 +100,7 @@ export function refuseRevert(
     where,
     message: `node ${where}: not reverting ${what}${named}: that ${harm}${failure}`,
     nextStep: isDoubtful
-      ? advice`correct the faulty setting on the node, and run ${commandFor({ kind: "up" })}`
+      ? advice`fix the cause of the error on the node, and run ${commandFor({ kind: "up" })}`
       : advice`to keep the change, run ${commandFor({ kind: "update-declaration" })}`,
   };
   const summary = `revert ${what}, which ${harm}`;
