@@ -23,6 +23,7 @@ const serverSubjects: Subjects = [
   [/runtime-config|group version \S+ that has not been registered/, "--runtime-config"],
   [/CompactionRetention/, "--auto-compaction-retention"],
   [/peerURLs/, "--initial-cluster"],
+  [/no configuration has been provided/, "--kubeconfig (or the kubeconfig in the --config file)"],
 ];
 
 /** Sources: kubernetes cmd/kubelet/app/server.go and auth.go, pkg/kubelet/cm, pkg/kubelet/eviction, pkg/credentialprovider/plugin. */

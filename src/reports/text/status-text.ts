@@ -25,7 +25,10 @@ const rowsShown = 12;
 const briefRowsMax = 3;
 
 export function renderStatus(result: RunResult, screen: Screen): readonly string[] {
-  const { service, clusters, nodes, blockers } = result;
+  const { service, clusters, blockers } = result;
+  // `doctor` does not look for drift.
+  const well = result.command === "doctor" ? "no problem found" : "";
+  const nodes = result.nodes.map((node) => ({ ...node, detail: node.detail || well }));
   const hasFailed = isUnexplainedFailure(result);
   const states = clusters.map((cluster) => ({ ...cluster, detail: clusterDetail(cluster, blockers) }));
   const isBrief = screen.isBrief === true;

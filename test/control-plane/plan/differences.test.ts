@@ -21,6 +21,7 @@ const hosts = "/etc/hosts";
 
 const typo = edited(node, scheduler, "scheduler.conf", "scheduler.cnof");
 const hardened = (on = node) => edited(on, apiServer, "--allow-privileged=true", "--allow-privileged=false");
+const readdressed = edited(node, apiServer, "InternalIP,", "");
 const restart = (reader: string, on = node): Fault => ({ kind: "reader-restarted", node: on, reader });
 const change = (path: string, from: string, to: string, on = node): Fault => ({
   kind: "file-edited",
@@ -161,16 +162,27 @@ describe("the differences from the declaration", function () {
     expect(writesOf((await site.up()).applied)).to.deep.equal([]);
   });
 
-  it("does not blame a stricter setting for an error that names no setting", async () => {
-    const site = await Site.adopted(3);
-    site.inject(hardened());
-    site.world = structuredClone(site.world);
-    site.world.nodes[node].files["/etc/kubernetes/pki/sa.pub"] = { kind: "file", isEmpty: true };
-    site.inject({ kind: "containers-stopped", node });
-    const { applied, plan } = await site.up();
-    expect(writesOf(applied)).to.deep.equal([]);
-    expect(plan.blockers.map(({ message }) => message).join()).to.contain("fails, but no error names a setting");
+  it("keeps a fresh stricter setting if the kubelet's start time is unknown", async () => {
+    const site = await Site.adopted(1);
+    const seen = structuredClone(observeNode(injectFault(site.world, hardened()), node, site.controlPlane));
+    seen.manifests.value.find(({ fileName }) => fileName === `${apiServer}.yaml`).modifiedAtSeconds -= 600;
+    delete seen.services.value.find(({ name }) => name === "kubelet").startedAtSeconds;
+    const history = { ...site.recorded, backups: [] };
+    const { steps } = planOnce({ controlPlane: site.controlPlane, observations: [seen], history });
+    expect(writesOf(steps)).to.deep.equal([]);
   });
+
+  for (const [what, deliberate] of Object.entries({ "a stricter setting": hardened(), "an address": readdressed }))
+    it(`does not blame ${what} for an error that names no setting`, async () => {
+      const site = await Site.adopted(1);
+      site.inject(deliberate);
+      site.world = structuredClone(site.world);
+      site.world.nodes[node].files["/etc/kubernetes/pki/sa.pub"] = { kind: "file", isEmpty: true };
+      site.inject({ kind: "containers-stopped", node });
+      const { applied, plan } = await site.up();
+      expect(writesOf(applied)).to.deep.equal([]);
+      expect(plan.blockers.map(({ message }) => message).join()).to.contain("fails, but no error names a setting");
+    });
 
   it("does not blame a stricter setting for a kubelet that starts no pods", async () => {
     const site = await Site.adopted(1);
@@ -380,7 +392,7 @@ describe("the differences from the declaration", function () {
 
   it("blames no setting for a crash while the quorum depends on members that it cannot see", async () => {
     const site = await Site.adopted(3);
-    site.world = advance(injectFault(site.world, edited(node, apiServer, "InternalIP,", "")), 60);
+    site.world = advance(injectFault(site.world, readdressed), 60);
     const [own, ...peers] = site.nodes.map((name) => structuredClone(observeNode(site.world, name, site.controlPlane)));
     const server = own.containers.value.containers.find(({ name }) => name === apiServer);
     Object.assign(server, { state: "exited", ready: false, attempt: 4, message: "exit status 1" });

@@ -15,7 +15,7 @@ import { containersOf, type NodeObservation, observedNode, valueIn } from "../..
 import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { isAboutOthers } from "../../../nodes/previous-crash";
-import { type FileNode, isPod, isWorking, memberOf, runsPods, statusOf } from "../files/components";
+import { type FileNode, isPod, isWorking, memberOf, podRunners, runsPods, statusOf } from "../files/components";
 import { driftFinding } from "../report/drift-finding";
 import type { Difference } from "./difference";
 import { valuesOf } from "./stakes";
@@ -30,6 +30,8 @@ export interface Failures {
   /** What doctor says about the components that do not start, and about the API requests that fail. */
   readonly ofStarts: string;
   readonly ofRequests: string;
+  /** What doctor says to do about the causes that lie in the settings. */
+  readonly advice: string;
 }
 
 /** A component that is not ready after this time is worth a diagnosis. */
@@ -39,7 +41,7 @@ const retrySeconds = 15;
 
 /** The causes that lie in a component's settings, but may not name the setting. */
 const ofSettings =
-  /^((kubelet|runtime)-configuration-broken|cri-disabled|cgroup-driver|static-pod-path|cpu-manager-state|unit-setup-fails|setting-invalid|pod-refused|out-of-memory|probe-\w+)$/;
+  /^((kubelet|runtime)-configuration-broken|cri-disabled|cgroup-driver|static-pod-path|cpu-manager-state|unit-setup-fails|setting-(invalid|rejected)|pod-refused|out-of-memory|probe-\w+)$/;
 
 export function findFailures(
   at: FileNode,
@@ -61,12 +63,13 @@ export function findFailures(
   const slow = components.filter((name) => secondsUnready(name) >= unreadySeconds);
   const idle = components.filter((name) => isIdle(at, name));
   const exited = idle.filter((name) => containersOf(node, name)?.[0]?.state === "exited");
-  const ofStarts = diagnose(
+  const causes = diagnose(
     at,
     [...new Set([...down, ...slow, ...exited])].map((name) =>
       fault("start-failed", node.node, "it fails to start", { about: componentOfService(name) }),
     ),
   );
+  const ofStarts = causes.filter(isSpecific);
   const requests = at.drifts
     .filter(({ kind }) => kind === "api-check-failed" || kind === "node-unregistered")
     .map((drift) => driftFinding(drift));
@@ -83,17 +86,21 @@ export function findFailures(
     undecided: idle.filter((name) => !failing.includes(name) && mayBeOfSettings(name)),
     errors: new Map(components.map((name) => [name, lastErrorOf(at, name)])),
     ofStarts: `${textOf(ofStarts)}\n${hasAlarm ? "--quota-backend-bytes ETCD_QUOTA_BACKEND_BYTES" : ""}`,
-    ofRequests: textOf([...requests, ...diagnose(at, requests)]),
+    ofRequests: textOf([...requests, ...diagnose(at, requests).filter(isSpecific)]),
+    advice: causes.flatMap(({ code = "", nextStep = "" }) => (ofSettings.test(code) ? `${nextStep}` : [])).join("\n"),
   };
 }
 
-/** Leaves out the vague causes. They name whatever is unusual, and so is every deliberate change. */
 function diagnose({ node, controlPlane }: FileNode, symptoms: readonly Finding[]): readonly Finding[] {
   if (symptoms.length === 0) return [];
   return findCauses([withCurrentLogs(node)], symptoms, controlPlane.manifestDirectory).filter(
-    ({ code, severity }) =>
-      severity === "fault" && code !== undefined && !vagueCauses.some((cause) => cause.code === code),
+    ({ code, severity }) => severity === "fault" && code !== undefined,
   );
+}
+
+/** The vague causes name whatever is unusual, and so is every deliberate change. */
+function isSpecific({ code }: Finding): boolean {
+  return !vagueCauses.some((cause) => cause.code === code);
 }
 
 function textOf(findings: readonly Finding[]): string {
@@ -146,12 +153,9 @@ function isUnready(at: FileNode, name: string, observations: readonly NodeObserv
 }
 
 /** Returns when anything else that the component needs was last started or written. An older error may have had that cause. */
-function lastRepair(
-  { node, declared, nowSeconds }: FileNode,
-  name: string,
-  differences: readonly Difference[],
-): number {
-  const servers = [...Object.keys(declared.services).map(withoutUnitSuffix).filter(runsPods), "etcd", "kube-apiserver"];
+function lastRepair(at: FileNode, name: string, differences: readonly Difference[]): number {
+  const { node, nowSeconds } = at;
+  const servers = [...podRunners(at), "etcd", "kube-apiserver"];
   const order = ["runtime", "kubelet", "etcd", "kube-apiserver"];
   const rank = (component: string) =>
     (order.indexOf(componentOfService(component)) + order.length + 1) % (order.length + 1);
@@ -192,4 +196,12 @@ export function names(text: string, change: PropertyChange): boolean {
     .map((word) => (/^--\w+-/.test(word) ? word.slice(2) : word))
     .filter((word) => word.length >= 4)
     .some((word) => new RegExp(`(?<!\\w|\\w-)${word.replace(/[^\w-]/g, "\\$&")}(?![\\w-])`).test(text));
+}
+
+/** Checks whether a text names the flag, the key, or the section that holds the key, such as `resources` or `evictionHard`. */
+export function namesPlace(text: string, change: PropertyChange): boolean {
+  const section = parsePath(change.path).find((part) => typeof part === "string" && !/^(spec|containers)$/.test(part));
+  return [change.path, String(section)].some((path) =>
+    names(text, { ...change, path, observed: undefined, desired: undefined }),
+  );
 }

@@ -4,8 +4,8 @@
 //   the reader has not loaded the difference          all of it, because that disturbs nothing
 //   the kubelet is loading it, and it is at stake     only what is known to be wrong, until the new pod has run
 //   an error or a cause names settings                those settings
-//   the reader fails, and one setting is at stake     all of it, unless that setting protects access or running pods
-//   the reader fails, and more is at stake            only the ordinary settings
+//   the reader fails, and advice points at settings   those, unless they protect access or running pods
+//   the reader fails, and nothing is at stake         all of it
 //   the reader is stopped, or fails for other reasons nothing
 
 import { misleadsProbe } from "../../../causes/pods/probe-elsewhere";
@@ -16,7 +16,7 @@ import { hostOfUrl } from "../../../core/url";
 import { identityFlags } from "../../../etcd/disagreements";
 import { outdatedBecause } from "../../../nodes/container-diff";
 import { isMembershipChange } from "../../../nodes/files/formats";
-import { observedFile, observedUnit, readerStart, withoutUnitSuffix } from "../../../nodes/files/readers";
+import { observedFile, observedUnit, readerStart } from "../../../nodes/files/readers";
 import { containersOf, type NodeObservation, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
@@ -24,9 +24,18 @@ import { containersIn } from "../../../nodes/pod";
 import { moveOf } from "../certificates/names";
 import { mainContainer, manifestPod } from "../changes/live-pod";
 import { declaredAt, readersAt } from "../files/changes";
-import { type FileNode, isPod, isWorking, memberOf, openRecords, runsPods } from "../files/components";
+import {
+  type FileNode,
+  isPod,
+  isWorking,
+  memberOf,
+  openRecords,
+  podRunners,
+  runsPods,
+  statusOf,
+} from "../files/components";
 import type { Difference } from "./difference";
-import { type Failures, findFailures, names } from "./failures";
+import { type Failures, findFailures, names, namesPlace } from "./failures";
 import { type Stake, settingName, valuesOf } from "./stakes";
 
 export interface Fault {
@@ -72,18 +81,12 @@ export function findFaults(
   for (const component of failures.failing.filter((name) => !undecided.includes(name))) {
     const suspects = suspectsOf(at, component, differences, failures);
     if (isExplained(at, component, suspects, faults) || suspects.some(isBeingLoaded)) continue;
-    const stakes = suspects.flatMap((difference) =>
-      difference.changes.map((change) => ({ difference, change, stake: stakeOf(change, difference) })),
-    );
-    const risky = stakes.filter(({ stake }) => stake !== "none");
-    const families = new Set(
-      risky.map(({ difference, change }) => `${difference.subject} ${familyOf(change, difference)}`),
-    );
-    // The failure may have another cause, and a repair is not taken back.
-    const isOnlySuspect = families.size <= 1 && risky.every(({ stake }) => stake === "unseen");
     for (const difference of suspects) {
-      const isOrdinary = (change: PropertyChange): boolean => stakeOf(change, difference) === "none";
-      if (isOnlySuspect || difference.changes.every(isOrdinary)) faults.set(difference, whole);
+      const isFaulty = (change: PropertyChange): boolean =>
+        stakeOf(change, difference) === "unseen" && namesPlace(failures.advice, change);
+      if (difference.changes.every((change) => stakeOf(change, difference) === "none")) faults.set(difference, whole);
+      else if (difference.changes.some(isFaulty)) faults.set(difference, { isFaulty });
+      // The failure may have another cause, and a repair is not taken back.
       else doubtful.push(difference);
     }
   }
@@ -128,11 +131,12 @@ function lacksOwnerRight(live: unknown, declared: unknown): boolean {
 function isArriving(difference: Difference): boolean {
   const { at, part, subject } = difference;
   const file = part === "manifest" ? manifestOf(at.node, subject) : undefined;
-  const isSeen = at.node.services.kind === "seen";
-  if (file === undefined || (isSeen && !isWorking(at, "kubelet"))) return false;
+  const mayWork = (name: string): boolean => ["working", "unknown"].includes(statusOf(at, name).state);
+  if (file === undefined || !mayWork("kubelet")) return false;
   // The wait begins when the kubelet and the runtime have started. If that is unknown, it may have just begun.
-  const runners = ["kubelet", ...Object.keys(at.declared.services).map(withoutUnitSuffix).filter(runsPods)];
-  const starts = runners.map((name) => (isSeen ? (readerStart(at.node, name) ?? 0) : at.nowSeconds));
+  const starts = ["kubelet", ...podRunners(at)]
+    .filter(mayWork)
+    .map((name) => readerStart(at.node, name) ?? at.nowSeconds);
   const since = Math.max(file.placedAtSeconds ?? file.modifiedAtSeconds, ...starts);
   const ageSeconds = Math.abs(at.nowSeconds - since);
   if (ageSeconds >= Math.max(at.controlPlane.containerStartTimeoutSeconds, podStopSeconds)) return false;

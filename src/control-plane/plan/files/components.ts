@@ -83,6 +83,11 @@ export function runsPods(component: string): boolean {
   return ["kubelet", "runtime"].includes(componentOfService(component));
 }
 
+/** Returns the declared services that run the pods: the kubelet and the container runtime. */
+export function podRunners({ declared }: FileNode): readonly string[] {
+  return Object.keys(declared.services).map(withoutUnitSuffix).filter(runsPods);
+}
+
 export function isPod({ declared, node }: FileNode, component: string): boolean {
   return (
     Object.hasOwn(declared.staticPods, component) ||

@@ -190,8 +190,8 @@ export const singles: readonly CauseFault[] = [
   {
     name: "a missing flag",
     make: edit("kube-controller-manager", "/- --kubeconfig=/d"),
-    code: "unlike-kubeadm",
-    says: /kube-controller-manager .*--kubeconfig is not set/,
+    code: "setting-rejected",
+    says: /kube-controller-manager .*--kubeconfig/,
   },
   {
     name: "more CPUs than the node has",
