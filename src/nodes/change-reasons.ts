@@ -47,7 +47,7 @@ export const changeReasons = {
   },
   "revert-needs-consent": {
     meaning:
-      "A manifest or file works, and differs from the declaration. Reverting it may weaken access control or auditing, end running pods, or have an effect that `up` cannot check. It is kept; other repairs continue.",
+      "A manifest or file differs from the declaration, and no error names the difference. Reverting it may weaken access control or auditing, end running pods, or have an effect that `up` cannot check. It is kept; other repairs continue.",
     cause: "Someone changed the node and did not run `quorate capture --update`, or the project is an outdated copy.",
     act: `${updateOrConsent} To repair only the faults, run \`quorate up --repairs-only\`.`,
   },

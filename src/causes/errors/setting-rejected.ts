@@ -23,7 +23,7 @@ const serverSubjects: Subjects = [
   [/runtime-config|group version \S+ that has not been registered/, "--runtime-config"],
   [/CompactionRetention/, "--auto-compaction-retention"],
   [/peerURLs/, "--initial-cluster"],
-  [/no configuration has been provided/, "--kubeconfig (or the kubeconfig in the --config file)"],
+  [/no configuration has been provided/, "--kubeconfig (or the kubeconfig in its configuration file)"],
 ];
 
 /** Sources: kubernetes cmd/kubelet/app/server.go and auth.go, pkg/kubelet/cm, pkg/kubelet/eviction, pkg/credentialprovider/plugin. */
@@ -87,22 +87,22 @@ export const settingRejected: Cause = {
     }),
 };
 
-/** Returns the kubelet settings that an error is about, if it has a known subject. */
-export function kubeletSettingsIn(text: string): string | undefined {
-  return kubeletSubjects.find(([error]) => error.test(text))?.[1];
+/** Returns the settings that a program's error is about, if it has a known subject. */
+export function settingsIn(program: string, text: string): string | undefined {
+  const subjects = { kubelet: kubeletSubjects, containerd: containerdSubjects }[program] ?? serverSubjects;
+  return subjects.find(([error]) => error.test(text))?.[1];
 }
 
 function findSetting(node: NodeFacts, program: string, text: string) {
   const within = (file: string, settings: string | undefined) =>
     settings === undefined ? undefined : { file, settings };
-  const subjectIn = (subjects: Subjects) => subjects.find(([error]) => error.test(text))?.[1];
+  const subject = settingsIn(program, text);
   const server = node.server(program);
-  if (server !== undefined) return within(server.fileName, quotedFlags(server, text) ?? subjectIn(serverSubjects));
-  if (program === "containerd")
-    return within("/etc/containerd/config.toml or a file that it imports", subjectIn(containerdSubjects));
+  if (server !== undefined) return within(server.fileName, quotedFlags(server, text) ?? subject);
+  if (program === "containerd") return within("/etc/containerd/config.toml or a file that it imports", subject);
   if (program !== "kubelet") return undefined;
   const file = `${node.clues.kubelet?.configPath || "the kubelet configuration"} or the kubelet's flags`;
-  return within(file, kubeletSettingsIn(text) ?? (flagsIn(text).join(" and ") || undefined));
+  return within(file, subject ?? (flagsIn(text).join(" and ") || undefined));
 }
 
 function flagsIn(text: string): readonly string[] {

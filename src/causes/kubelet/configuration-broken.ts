@@ -1,7 +1,7 @@
 // Detects a missing or invalid kubelet configuration.
 
 import type { Cause } from "../cause";
-import { kubeletSettingsIn } from "../errors/setting-rejected";
+import { settingsIn } from "../errors/setting-rejected";
 import { cgroupV1Refusal } from "../host/cgroup-v1";
 import { errorText, matchUnitErrors } from "../log-search";
 
@@ -41,7 +41,7 @@ export const kubeletConfigurationBroken: Cause = {
     if (value === undefined || cgroupV1Refusal.test(value.line) || /kubeconfig|client config/.test(value.line))
       return [];
     const path = node.clues.kubelet?.configPath || "the kubelet configuration";
-    const settings = kubeletSettingsIn(value.line) ?? "that setting";
+    const settings = settingsIn("kubelet", value.line) ?? "that setting";
     return [finding("", value.match[1] ?? "", value.line, `fix ${settings} in ${path} or in the kubelet's flags`)];
   },
 };

@@ -57,6 +57,11 @@ function describe(
     const nextStep = `if the file or its directory was replaced, the next start of ${server.name} finds it; if it is a link, check that ${server.name} can reach its target`;
     return [{ about: server.name, path: place, variant: presentVariant, cause, evidence: line, nextStep }];
   }
+  if (hasContent && line.includes("type check")) {
+    const cause = `${server.name} cannot mount the file ${place}, because its volume has another type`;
+    const nextStep = `set the type of that hostPath in ${server.fileName} to File, or fix its path`;
+    return [{ about: server.name, path: place, cause, evidence: line, nextStep }];
+  }
   let problem = "is missing";
   if (isEmpty) problem = "is empty";
   else if (file?.kind === "directory") problem = "is a directory";

@@ -96,7 +96,7 @@ function factorOf(suffix: string): number {
   return decimalSuffixes.includes(suffix) ? 1000 ** (decimalSuffixes.indexOf(suffix) - 3) : Number.NaN;
 }
 
-function quantityOf(value: JsonValue): number {
+export function quantityOf(value: JsonValue): number {
   const [, number, exponent, suffix = ""] =
     /^([+-]?[0-9.]+)(?:([eE][+-]?[0-9]+)|([A-Za-z]{0,2}))$/.exec(String(value)) ?? [];
   return Number(`${number}${exponent ?? ""}`) * factorOf(suffix);

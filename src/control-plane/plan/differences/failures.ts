@@ -2,12 +2,11 @@
 // it has been tried while everything that it needs was up.
 
 import { findCauses } from "../../../causes";
+import { settingsIn } from "../../../causes/errors/setting-rejected";
 import { findFailedStarts, hasDependencies } from "../../../causes/failed-starts";
 import { vagueCauses } from "../../../causes/node-causes";
 import { withCurrentLogs } from "../../../causes/obstacles";
 import { type Finding, fault } from "../../../core/finding";
-import type { PropertyChange } from "../../../core/property-diff";
-import { parsePath } from "../../../core/property-path";
 import { answered } from "../../../etcd/observation";
 import { componentOfService } from "../../../nodes/declaration";
 import { observedService, readerStart, withoutUnitSuffix } from "../../../nodes/files/readers";
@@ -15,23 +14,26 @@ import { containersOf, type NodeObservation, observedNode, valueIn } from "../..
 import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { isAboutOthers } from "../../../nodes/previous-crash";
+import { manifestPod } from "../changes/live-pod";
 import { type FileNode, isPod, isWorking, memberOf, podRunners, runsPods, statusOf } from "../files/components";
 import { driftFinding } from "../report/drift-finding";
 import type { Difference } from "./difference";
-import { valuesOf } from "./stakes";
+import { withoutVictims } from "./naming";
 
 export interface Failures {
   /** The services and pods that fail by themselves, and not for a known cause outside their settings. */
   readonly failing: readonly string[];
   /** The pods that do not work although what they need is up, and that have yet to show whether they fail. */
   readonly undecided: readonly string[];
+  /** The services and pods that do not start, for any reason. */
+  readonly down: readonly string[];
   /** Component -> its last error. */
   readonly errors: ReadonlyMap<string, string>;
   /** What doctor says about the components that do not start, and about the API requests that fail. */
   readonly ofStarts: string;
   readonly ofRequests: string;
-  /** What doctor says to do about the causes that lie in the settings. */
-  readonly advice: string;
+  /** Component -> the settings that an error of its kind is about. Any one of them may be wrong. */
+  readonly subjects: ReadonlyMap<string, string>;
 }
 
 /** A component that is not ready after this time is worth a diagnosis. */
@@ -81,13 +83,24 @@ export function findFailures(
     ...slow.filter((name) => secondsUnready(name) >= controlPlane.containerStartTimeoutSeconds),
   ].filter(mayBeOfSettings);
   const hasAlarm = (answered(valueIn(node.etcd)?.alarms) ?? []).some(({ alarm }) => alarm === "NOSPACE");
+  const subjectsOf = (name: string): string =>
+    causes
+      .filter(({ about, code = "" }) => about === componentOfService(name) && ofSettings.test(code))
+      .map(({ cause, evidence = "" }) => settingsIn(name, `${cause} ${evidence}`) ?? "")
+      .join(" ");
+  const ofCauses = ofStarts.flatMap((cause) => {
+    const { about = "", evidence = "" } = cause;
+    const text = textOf([cause]).replace(settingsIn(about, evidence) ?? "", "");
+    return about === "host" ? [] : withoutVictims(text, manifestPod(node, about));
+  });
   return {
     failing,
     undecided: idle.filter((name) => !failing.includes(name) && mayBeOfSettings(name)),
-    errors: new Map(components.map((name) => [name, lastErrorOf(at, name)])),
-    ofStarts: `${textOf(ofStarts)}\n${hasAlarm ? "--quota-backend-bytes ETCD_QUOTA_BACKEND_BYTES" : ""}`,
+    down,
+    errors: new Map(components.map((name) => [name, withoutVictims(lastErrorOf(at, name), manifestPod(node, name))])),
+    ofStarts: [...ofCauses, hasAlarm ? "--quota-backend-bytes ETCD_QUOTA_BACKEND_BYTES" : ""].join("\n"),
     ofRequests: textOf([...requests, ...diagnose(at, requests).filter(isSpecific)]),
-    advice: causes.flatMap(({ code = "", nextStep = "" }) => (ofSettings.test(code) ? `${nextStep}` : [])).join("\n"),
+    subjects: new Map(components.map((name) => [name, subjectsOf(name)])),
   };
 }
 
@@ -103,8 +116,12 @@ function isSpecific({ code }: Finding): boolean {
   return !vagueCauses.some((cause) => cause.code === code);
 }
 
+/** Leaves out kubeadm's commands, whose flags are not the component's. */
 function textOf(findings: readonly Finding[]): string {
-  return findings.map(({ cause, evidence = "", nextStep = "" }) => `${cause}\n${evidence}\n${nextStep}`).join("\n");
+  return findings
+    .map(({ cause, evidence = "", nextStep = "" }) => `${cause}\n${evidence}\n${nextStep}`)
+    .join("\n")
+    .replace(/`kubeadm [^`]*`( \([^)]*\))?/g, "");
 }
 
 function lastErrorOf(at: FileNode, name: string): string {
@@ -175,33 +192,4 @@ function wasTriedSince(at: FileNode, name: string, seconds: number): boolean {
   }
   const createdAt = containersOf(at.node, name)?.[0]?.createdAtSeconds ?? 0;
   return createdAt > seconds || at.nowSeconds - seconds >= at.controlPlane.containerStartTimeoutSeconds;
-}
-
-/** These keys say nothing without their section. */
-const commonKeys = /^(enabled|mode|path|name|value|port|image|level|type|command|args|kind|version|root|line)$/;
-
-/** Checks whether a text names the setting, or a part of its live value that the declared one lacks. */
-export function names(text: string, change: PropertyChange): boolean {
-  if (text.trim() === "") return false;
-  const key = change.flag ?? parsePath(change.path).findLast((part) => typeof part === "string") ?? "";
-  const [live, declared] = valuesOf(change);
-  const wordsOf = (value: string) => [...value.split(/[\s,="'{}[\]]+/), ...(value.match(/[\w.-]+/g) ?? [])];
-  // A word such as "kubernetes" is in many errors, so a part of a path counts only if it has a digit, a dot or an underscore.
-  const parts = wordsOf(live).filter(
-    (word) =>
-      !declared.includes(word) && !/^(true|false)$/.test(word) && (/[\d._]/.test(word) || !live.includes(`/${word}`)),
-  );
-  const misspelled = change.flag === undefined ? [] : [String(change.observed ?? "").split("=")[0] ?? ""];
-  return [...(commonKeys.test(key) ? [] : [key]), ...misspelled, ...parts]
-    .map((word) => (/^--\w+-/.test(word) ? word.slice(2) : word))
-    .filter((word) => word.length >= 4)
-    .some((word) => new RegExp(`(?<!\\w|\\w-)${word.replace(/[^\w-]/g, "\\$&")}(?![\\w-])`).test(text));
-}
-
-/** Checks whether a text names the flag, the key, or the section that holds the key, such as `resources` or `evictionHard`. */
-export function namesPlace(text: string, change: PropertyChange): boolean {
-  const section = parsePath(change.path).find((part) => typeof part === "string" && !/^(spec|containers)$/.test(part));
-  return [change.path, String(section)].some((path) =>
-    names(text, { ...change, path, observed: undefined, desired: undefined }),
-  );
 }

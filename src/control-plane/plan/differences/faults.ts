@@ -4,7 +4,7 @@
 //   the reader has not loaded the difference          all of it, because that disturbs nothing
 //   the kubelet is loading it, and it is at stake     only what is known to be wrong, until the new pod has run
 //   an error or a cause names settings                those settings
-//   the reader fails, and advice points at settings   those, unless they protect access or running pods
+//   the reader's error is about one changed subject   its settings, unless they protect access or running pods
 //   the reader fails, and nothing is at stake         all of it
 //   the reader is stopped, or fails for other reasons nothing
 
@@ -35,7 +35,8 @@ import {
   statusOf,
 } from "../files/components";
 import type { Difference } from "./difference";
-import { type Failures, findFailures, names, namesPlace } from "./failures";
+import { type Failures, findFailures } from "./failures";
+import { names, namesMount, subjectOf } from "./naming";
 import { type Stake, settingName, valuesOf } from "./stakes";
 
 export interface Fault {
@@ -47,7 +48,7 @@ export interface Fault {
 
 export interface NodeFaults {
   readonly faults: ReadonlyMap<Difference, Fault>;
-  /** The differences that may be why their reader fails, but are no fault for certain. */
+  /** The differences whose reader fails, with or without evidence against them. */
   readonly doubtful: readonly Difference[];
   readonly undecided: Failures["undecided"];
 }
@@ -77,17 +78,20 @@ export function findFaults(
     const fault = isUntried ? whole : findOwnFault(difference, failures);
     if (fault !== undefined) faults.set(difference, fault);
   }
-  const doubtful: Difference[] = [];
+  const broken = [...failures.down, ...failures.failing];
+  const doubtful = differences.filter(({ readers }) => readers.some((reader) => broken.includes(reader)));
   for (const component of failures.failing.filter((name) => !undecided.includes(name))) {
     const suspects = suspectsOf(at, component, differences, failures);
     if (isExplained(at, component, suspects, faults) || suspects.some(isBeingLoaded)) continue;
     for (const difference of suspects) {
+      const { readers, changes } = difference;
+      const subjects = readers.map((reader) => failures.subjects.get(reader)).join(" ");
       const isFaulty = (change: PropertyChange): boolean =>
-        stakeOf(change, difference) === "unseen" && namesPlace(failures.advice, change);
-      if (difference.changes.every((change) => stakeOf(change, difference) === "none")) faults.set(difference, whole);
-      else if (difference.changes.some(isFaulty)) faults.set(difference, { isFaulty });
-      // The failure may have another cause, and a repair is not taken back.
-      else doubtful.push(difference);
+        subjectOf(subjects, change) !== undefined && stakeOf(change, difference) === "unseen";
+      const named = new Set(changes.flatMap((change) => subjectOf(subjects, change) ?? []));
+      // The failure may have another cause, and a repair is not taken back. So there is no guessing.
+      if (changes.every((change) => stakeOf(change, difference) === "none")) faults.set(difference, whole);
+      else if (named.size === 1 && changes.some(isFaulty)) faults.set(difference, { isFaulty });
     }
   }
   if (faults.size > 0) return { faults, doubtful, undecided };
@@ -115,7 +119,8 @@ function findOwnFault(difference: Difference, { errors, ofStarts, failing }: Fai
       ? whole
       : undefined;
   }
-  const isWrong = (change: PropertyChange): boolean => isFatal(change, difference) || names(evidence, change);
+  const isWrong = (change: PropertyChange): boolean =>
+    isFatal(change, difference) || names(evidence, change) || namesMount(evidence, change, difference);
   // A volume's type must fit its path.
   const hostPathOf = ({ path }: PropertyChange): string | undefined => /^.*\.hostPath(?=\.)/.exec(path)?.[0];
   const volumes = changes.filter(isWrong).flatMap((change) => hostPathOf(change) ?? []);

@@ -178,8 +178,7 @@ function partialRepair(
   const [live, file] = [observedFile(at.node, subject)?.text, at.declared.files?.[subject]];
   if (part !== "content" || live === undefined || file?.kind !== "configuration" || file.content === undefined)
     return undefined;
-  const isKept = (change: PropertyChange): boolean =>
-    riskyIn(difference, [change]).some(({ stake }) => stake !== "unseen");
+  const isKept = (change: PropertyChange): boolean => riskyIn(difference, [change]).length > 0;
   const text =
     changes.length === 0
       ? repairSyntax(subject, live, file.content)

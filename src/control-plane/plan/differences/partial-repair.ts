@@ -43,7 +43,9 @@ function withChange(value: JsonValue, [key, ...rest]: readonly PathPart[], chang
  */
 export function repairText(path: string, live: string, declared: string, isFaulty: Test, isKept: Test): string {
   const split = splitterFor(declared);
-  const depthMax = split === linesOf ? 2 : 1;
+  const pairs = (cut: typeof split) => (piece: Piece) => pairUp(cut(piece.live), cut(piece.declared));
+  const words = (piece: Piece) => alignPieces(wordsOf(piece.live), wordsOf(piece.declared)).flatMap(singleWords);
+  const finer = split === linesOf ? [pairs(blocksOf), pairs(linesOf), words] : [pairs(split)];
   const repair = (pieces: readonly Piece[], before: string, after: string, depth: number): string =>
     pieces
       .map((piece, index) => {
@@ -55,15 +57,8 @@ export function repairText(path: string, live: string, declared: string, isFault
         const hasFault = changes.some(isFaulty);
         const hasKept = changes.some((change) => isKept(change) && !isFaulty(change));
         if (!hasFault) return depth > 0 && isValid && !hasKept ? piece.declared : piece.live;
-        if (!hasKept || depth >= depthMax) return piece.declared;
-        return repair(
-          depth === 0
-            ? pairUp(split(piece.live), split(piece.declared))
-            : alignPieces(wordsOf(piece.live), wordsOf(piece.declared)).flatMap(singleWords),
-          head,
-          tail,
-          depth + 1,
-        );
+        const parts = hasKept ? finer[depth]?.(piece) : undefined;
+        return parts === undefined ? piece.declared : repair(parts, head, tail, depth + 1);
       })
       .join("");
   return repair(alignPieces(split(live), split(declared)), "", "", 0);
@@ -103,6 +98,11 @@ function liveText(pieces: readonly Piece[]): string {
 
 function linesOf(text: string): readonly string[] {
   return text.match(/[^\n]*\n|[^\n]+/g) ?? [];
+}
+
+/** A block is a line with the indented lines and list items below it. */
+function blocksOf(text: string): readonly string[] {
+  return text.split(/^(?=[^\s-])/m).filter((block) => block !== "");
 }
 
 function wordsOf(text: string): readonly string[] {
