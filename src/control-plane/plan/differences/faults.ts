@@ -4,7 +4,7 @@
 //   the reader has not loaded the difference          all of it, because that disturbs nothing
 //   the kubelet is loading it, and it is at stake     only what is known to be wrong, until the new pod has run
 //   an error or a cause names settings                those settings
-//   the reader's error is about one changed subject   its settings, unless they protect access or running pods
+//   an error's file or subject has one change         that change, unless it protects access or running pods
 //   the reader fails, and nothing is at stake         all of it
 //   the reader is stopped, or fails for other reasons nothing
 
@@ -84,14 +84,12 @@ export function findFaults(
     const suspects = suspectsOf(at, component, differences, failures);
     if (isExplained(at, component, suspects, faults) || suspects.some(isBeingLoaded)) continue;
     for (const difference of suspects) {
-      const { readers, changes } = difference;
-      const subjects = readers.map((reader) => failures.subjects.get(reader)).join(" ");
-      const isFaulty = (change: PropertyChange): boolean =>
-        subjectOf(subjects, change) !== undefined && stakeOf(change, difference) === "unseen";
-      const named = new Set(changes.flatMap((change) => subjectOf(subjects, change) ?? []));
+      const isOrdinary = difference.changes.every((change) => stakeOf(change, difference) === "none");
+      const blamed = onlySuspect(difference, failures).filter((change) => stakeOf(change, difference) === "unseen");
       // The failure may have another cause, and a repair is not taken back. So there is no guessing.
-      if (changes.every((change) => stakeOf(change, difference) === "none")) faults.set(difference, whole);
-      else if (named.size === 1 && changes.some(isFaulty)) faults.set(difference, { isFaulty });
+      if (isOrdinary) faults.set(difference, whole);
+      else if (blamed.length > 0)
+        faults.set(difference, { isFaulty: (change) => blamed.some(({ path }) => path === change.path) });
     }
   }
   if (faults.size > 0) return { faults, doubtful, undecided };
@@ -105,6 +103,15 @@ export function findFaults(
   const isFaulty = (change: PropertyChange): boolean =>
     isNamed(change) || families.includes(familyOf(change, suspected));
   return { faults: faults.set(suspected, { isFaulty, isSuspected: true }), doubtful, undecided };
+}
+
+/** Returns the changes of one setting, if the error is about their file or their subject, and no other setting in it has changed. */
+function onlySuspect({ subject, readers, changes }: Difference, failures: Failures): readonly PropertyChange[] {
+  const subjects = readers.map((reader) => failures.subjects.get(reader)).join(" ");
+  const named = changes.filter((change) => subjectOf(subjects, change) !== undefined);
+  if (new Set(named.map((change) => subjectOf(subjects, change))).size === 1) return named;
+  const isRejected = subject.startsWith("/") && readers.some((name) => failures.errors.get(name)?.includes(subject));
+  return isRejected && changes.length === 1 ? changes : [];
 }
 
 function findOwnFault(difference: Difference, { errors, ofStarts, failing }: Failures): Fault | undefined {
