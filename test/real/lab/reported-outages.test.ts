@@ -62,6 +62,8 @@ describe("reported outages on an adopted kubeadm node", function () {
       let end = await cluster.run("up", "--yes");
       const isEnded = end.exitCode === 0 || (outage.keepsChange === true && end.output.includes("No fault remains"));
       if (isEnded) await cluster.expectWorking(60_000);
+      // A capture may adopt the loss of a setting that a later case needs.
+      const isCaptured = end.exitCode !== 0 && printedCommands(end.output).some((line) => line.includes("capture"));
       // The next step for a kept change brings the declaration up to date.
       for (let round = 0; end.exitCode !== 0; round += 1) {
         expect(round, `a dead end:\n${end.output}`).to.be.below(outage.rounds ?? 1);
@@ -70,7 +72,7 @@ describe("reported outages on an adopted kubeadm node", function () {
       }
       if (!isEnded) await cluster.expectWorking(60_000);
       if (outage.isOver !== undefined) await waitFor(outage.isOver);
-      isBroken = false;
+      isBroken = isCaptured;
       expect(diagnosis.exitCode, `a false all-clear:\n${diagnosis.output}`).not.to.equal(0);
       expect(isEnded, "ended by up alone").to.equal((outage.needsNextStep ?? outage.losesData) === undefined);
       expectOneScreen(diagnosis.output);
