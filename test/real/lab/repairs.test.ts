@@ -91,9 +91,14 @@ describe("up on an adopted kubeadm node", function () {
       });
       for (const { name } of hidden) logCommand(`# not named by doctor: ${name}\n`);
 
-      await cluster.expect(0, "up", "--yes");
+      const kept = outages.flatMap(({ keeps }) => keeps ?? []);
+      const output = await cluster.expect(kept.length > 0 ? 3 : 0, "up", "--yes");
       await cluster.expectWorking();
       expect(await faultsOn(lab)).to.deep.equal([]);
+      for (const setting of kept) {
+        expect(output).to.include(`(${setting}): that has an effect`).and.include("No fault remains");
+        await cluster.expect(0, "up", "--yes", "--accept", /--accept (\S+)/.exec(output)?.[1] ?? "");
+      }
       const state = await stateOf(host);
       expect(
         hidden.filter(({ isIn }) => isIn(state)).map(({ name }) => name),

@@ -11,6 +11,8 @@ export interface CauseFault {
   /** The expected code and text of the first finding. */
   readonly code?: string;
   readonly says: RegExp;
+  /** A valid setting that comes with the fault, and that `up` reverts only with consent. */
+  readonly keeps?: string;
 }
 
 const manifests = "/etc/kubernetes/manifests";
@@ -335,6 +337,7 @@ export const singles: readonly CauseFault[] = [
     make: `for i in $(seq 60); do [ -s /var/lib/kubelet/cpu_manager_state ] && break; sleep 1; done; printf 'cpuManagerPolicy: static\\nsystemReserved: {cpu: 500m}\\n' >> ${config}; ${restartKubelet}`,
     code: "cpu-manager-state",
     says: /cpu_manager_state/,
+    keeps: "systemReserved.cpu",
   },
   {
     name: "a kubelet without credentials",
