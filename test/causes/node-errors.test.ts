@@ -480,6 +480,16 @@ describe("different cgroup drivers in the two configurations", () => {
     expect(codesWith({ version: "v1.30.1", containerdVersion: "2.1.4" })).to.include("cgroup-driver");
   });
 
+  it("are a cause while all pods work, if no new pod could start", () => {
+    const codesOf = (own: string, cgroups: string) => {
+      const config = `${healthy.kubelet.config}cgroupDriver: ${own}\n`;
+      return codes({ clues: { kubelet: { ...healthy.kubelet, config, cgroups, containerdVersion: "1.7.27" } } });
+    };
+    expect(codesOf("cgroupfs", "SystemdCgroup = true")).to.deep.equal(["cgroup-driver"]);
+    expect(codesOf("systemd", "SystemdCgroup = false")).to.deep.equal([]);
+    expect(codesOf("systemd", "SystemdCgroup = true")).to.deep.equal([]);
+  });
+
   it("include containerd 1's default, but only with cgroup v2", () => {
     expect(codesWith({ containerdVersion: "1.7.27", cgroups: "", hasCgroupV2: true })).to.include("cgroup-driver");
     expect(codesWith({ containerdVersion: "1.7.27", cgroups: "", hasCgroupV2: false })).to.not.include("cgroup-driver");

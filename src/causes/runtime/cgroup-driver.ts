@@ -51,7 +51,8 @@ function findConfigured(node: NodeFacts): CauseFinding | undefined {
   // containerd 1 defaults to cgroupfs. Next to a kubelet that uses systemd, that default breaks pods only with cgroup v2.
   const isKnown = cgroups !== "" || (hasCgroupV2 === true && containerdVersion?.startsWith("1.") === true);
   if (own === undefined || !isKnown || own === runtime) return undefined;
-  if (node.isWell("kubelet") && node.pods.every((pod) => pod.isWell)) return undefined;
+  // Pods can work with the opposite mismatch. With containerd on systemd, the running ones survive, but no new one starts.
+  if (runtime === "cgroupfs" && node.isWell("kubelet") && node.pods.every((pod) => pod.isWell)) return undefined;
   return {
     about: "runtime",
     cause: describe(own, "containerd", runtime),

@@ -380,8 +380,15 @@ export const singles: readonly CauseFault[] = [
     name: "a cgroup driver mismatch",
     // With containerd 2, the kubelet takes the driver from the runtime.
     onlyOn: "1.33",
-    // Only a new sandbox fails.
-    make: `sed -i 's/SystemdCgroup = false/SystemdCgroup = true/' /etc/containerd/config.toml; systemctl restart containerd; crictl pods -q --name kube-scheduler | xargs -r crictl stopp`,
+    // Only a new sandbox fails. containerd answers a moment after its restart.
+    make: `sed -i 's/SystemdCgroup = false/SystemdCgroup = true/' /etc/containerd/config.toml; systemctl restart containerd; for i in $(seq 60); do crictl info >/dev/null 2>&1 && break; sleep 1; done; crictl pods -q --name kube-scheduler | xargs -r crictl stopp`,
+    code: "cgroup-driver",
+    says: /kubelet uses cgroupfs, but containerd uses systemd/,
+  },
+  {
+    name: "a cgroup driver mismatch that no pod has met yet",
+    onlyOn: "1.33",
+    make: "sed -i 's/SystemdCgroup = false/SystemdCgroup = true/' /etc/containerd/config.toml; systemctl restart containerd",
     code: "cgroup-driver",
     says: /kubelet uses cgroupfs, but containerd uses systemd/,
   },
