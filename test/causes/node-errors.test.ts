@@ -490,6 +490,21 @@ describe("different cgroup drivers in the two configurations", () => {
     expect(codesOf("systemd", "SystemdCgroup = true")).to.deep.equal([]);
   });
 
+  it("are judged by the settings that take effect", () => {
+    const isFound = (driver: string, fields: object) => {
+      const config = `kind: KubeletConfiguration\n${healthy.kubelet.config}${driver && `cgroupDriver: ${driver}\n`}`;
+      const own = { config, cgroups: "SystemdCgroup = true", containerdVersion: "1.7.27", ...fields };
+      return codes({ clues: { kubelet: { ...healthy.kubelet, ...own } } }).includes("cgroup-driver");
+    };
+    const unitFlags = ["--kubeconfig=/etc/kubernetes/kubelet.conf", "--config=/var/lib/kubelet/config.yaml"];
+    expect(isFound("cgroupfs", { cgroups: "SystemdCgroup = false # was = true" })).to.equal(false);
+    expect(isFound("cgroupfs", { unitFlags: [...unitFlags, "--cgroup-driver=systemd"] })).to.equal(false);
+    expect(isFound("cgroupfs", { unitFlags: [...unitFlags, "--config-dir=/etc/kubelet.d"] })).to.equal(false);
+    expect(isFound("", { flags: "--cgroup-driver=cgroupfs\n--cgroup-driver=systemd" })).to.equal(false);
+    expect(isFound("", { unitFlags: undefined })).to.equal(false);
+    expect(isFound("", { unitFlags })).to.equal(true);
+  });
+
   it("include containerd 1's default, but only with cgroup v2", () => {
     expect(codesWith({ containerdVersion: "1.7.27", cgroups: "", hasCgroupV2: true })).to.include("cgroup-driver");
     expect(codesWith({ containerdVersion: "1.7.27", cgroups: "", hasCgroupV2: false })).to.not.include("cgroup-driver");

@@ -28,7 +28,8 @@ const serverSubjects: Subjects = [
 
 /** Sources: kubernetes cmd/kubelet/app/server.go and auth.go, pkg/kubelet/cm, pkg/kubelet/eviction, pkg/credentialprovider/plugin. */
 const kubeletSubjects: Subjects = [
-  [/eviction (signal|threshold)|eviction percentage|grace period must/i, "evictionHard and evictionSoft"],
+  [/grace period must/i, "evictionSoft and evictionSoftGracePeriod"],
+  [/eviction (signal|threshold)|eviction percentage/i, "evictionHard and evictionSoft"],
   [/reserved-cpus|reservedSystemCPUs|static policy requires/i, "reservedSystemCPUs, systemReserved and kubeReserved"],
   [
     /cannot reserve|has a reservation of|resource quantity|parse quantity|reserved memory|memory reservation/i,

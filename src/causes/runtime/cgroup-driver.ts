@@ -45,9 +45,11 @@ function findLogged(node: NodeFacts): CauseFinding | undefined {
 function findConfigured(node: NodeFacts): CauseFinding | undefined {
   const { kubelet } = node.clues;
   if (kubelet === undefined || !node.usesContainerd) return undefined;
-  const { config, configPath, flags, cgroups, hasCgroupV2, version, containerdVersion } = kubelet;
-  const own = kubeletDriver(`${flags}\n${config}`, version, containerdVersion);
-  const runtime = /= *true/.test(cgroups) ? "systemd" : "cgroupfs";
+  const { config, configPath, flags, unitFlags, cgroups, hasCgroupV2, version, containerdVersion } = kubelet;
+  // Only a configuration and a command line that were both read show that the kubelet has its default.
+  const fallback = unitFlags !== undefined && /^kind:/m.test(config) ? "cgroupDriver: cgroupfs" : "";
+  const own = kubeletDriver([flags, ...(unitFlags ?? []), config, fallback].join("\n"), version, containerdVersion);
+  const runtime = /^[^#]*= *true/.test(cgroups) ? "systemd" : "cgroupfs";
   // containerd 1 defaults to cgroupfs. Next to a kubelet that uses systemd, that default breaks pods only with cgroup v2.
   const isKnown = cgroups !== "" || (hasCgroupV2 === true && containerdVersion?.startsWith("1.") === true);
   if (own === undefined || !isKnown || own === runtime) return undefined;
@@ -68,8 +70,11 @@ export function kubeletDriver(
   containerdVersion = "",
 ): string | undefined {
   if (!containerdVersion.startsWith("1.") && (minorVersionOf(version) ?? askingMinor) >= askingMinor) return undefined;
-  return (/^[^#\n]*--cgroup-driver[= ](systemd|cgroupfs)/m.exec(settings) ??
-    /^cgroupDriver: *["']?(systemd|cgroupfs)/m.exec(settings))?.[1];
+  const text = settings.replace(/#.*/g, "");
+  const flag = [...text.matchAll(/--cgroup-driver[= ]["']?(systemd|cgroupfs)/g)].at(-1)?.[1];
+  // A drop-in may override the configuration.
+  if (flag !== undefined || text.includes("--config-dir")) return flag;
+  return /^cgroupDriver: *["']?(systemd|cgroupfs)/m.exec(text)?.[1];
 }
 
 function describe(own: string, unit: string, runtime: string): string {

@@ -8,7 +8,7 @@ import { reasonsOf, Site, writesOf } from "./changes/site";
 
 const node = "cp-0";
 const [apiServer, scheduler] = ["kube-apiserver", "kube-scheduler"];
-const { kubeletConfiguration, runtimeConfiguration } = kubeadmPaths;
+const { auditPolicy, kubeletConfiguration, kubeletFlags, runtimeConfiguration } = kubeadmPaths;
 
 const podOf = (site: Site, name: string) =>
   structuredClone(site.world.nodes[node].manifests[`${name}.yaml`].content.pod);
@@ -164,4 +164,142 @@ describe("the blame for a failure", function () {
     expect(reasonsOf((await site.up()).plan)).to.deep.equal(["revert-needs-consent"]);
     expect(fileAt(site.world, node, kubeletConfiguration).text).to.equal(text);
   });
+
+  const commandOf = (site: Site) => podOf(site, apiServer).spec.containers[0].command;
+  const textOf = (site: Site, path: string) => fileAt(site.world, node, path).text;
+
+  it("spares an added flag whose file is lost, if the declaration needs that file too", async () => {
+    const site = await Site.withFiles(1);
+    const hardening = "--kubelet-certificate-authority=/etc/kubernetes/pki/ca.crt";
+    edit(site, apiServer, flag(hardening));
+    site.world = structuredClone(site.world);
+    delete site.world.nodes[node].files["/etc/kubernetes/pki/ca.crt"];
+    site.inject({ kind: "containers-stopped", node });
+    expect(reasonsOf((await site.up()).plan)).to.include("revert-needs-consent");
+    expect(commandOf(site)).to.include(hardening);
+  });
+
+  it("falls on a declared policy with a typo, and not on the flag that names it", async () => {
+    const site = await Site.withFiles(1);
+    const [policy, auditing] = [textOf(site, auditPolicy), `--audit-policy-file=${auditPolicy}`];
+    edit(site, apiServer, flag(auditing));
+    site.inject({ kind: "file-written", node, path: auditPolicy, text: policy.replace("Metadata", "Everything") });
+    site.inject({ kind: "reader-restarted", node, reader: apiServer });
+    const { failures, plan } = await site.up();
+    expect([failures, reasonsOf(plan)]).to.deep.equal([[], ["revert-needs-consent"]]);
+    expect(textOf(site, auditPolicy)).to.equal(policy);
+    expect(commandOf(site)).to.include(auditing);
+  });
+
+  it("falls on the named item of a flag's list alone", async () => {
+    const site = await Site.adopted(1);
+    const working = "--enable-admission-plugins=NodeRestriction,AlwaysPullImages";
+    edit(site, apiServer, flag(`${working},PodNodeSelecter`));
+    failWith(
+      site,
+      apiServer,
+      '"command failed" err="enable-admission-plugins plugin \\"PodNodeSelecter\\" is unknown"',
+    );
+    const { failures, plan } = await site.up();
+    expect([failures, reasonsOf(plan)]).to.deep.equal([[], ["revert-needs-consent"]]);
+    expect(commandOf(site)).to.include(working);
+  });
+
+  it("falls on the named item of a list in a file alone", async () => {
+    const site = await Site.withFiles(1);
+    const withGates = (gates: string) => textOf(site, kubeletFlags).replace("--v=2", `--v=2 --feature-gates=${gates}`);
+    const [working, text] = [
+      withGates("UserNamespacesSupport=true"),
+      withGates("Typo=true,UserNamespacesSupport=true"),
+    ];
+    writeBroken(site, "kubelet", kubeletFlags, text, "failed to set feature gates: unrecognized feature gate: Typo");
+    const { failures, plan } = await site.up();
+    expect([failures, reasonsOf(plan)]).to.deep.equal([[], ["revert-needs-consent"]]);
+    expect(textOf(site, kubeletFlags)).to.equal(working);
+  });
+
+  it("spares a key that another section has too", async () => {
+    const site = await Site.withFiles(1);
+    const working = `${textOf(site, kubeletConfiguration)}evictionHard:\n  memory.available: 1Gi\n`;
+    const error =
+      "failed to run Kubelet: grace period must be specified for the soft eviction threshold memory.available";
+    writeBroken(site, "kubelet", kubeletConfiguration, `${working}evictionSoft:\n  memory.available: 2Gi\n`, error);
+    expect((await site.up()).failures).to.deep.equal([]);
+    expect(textOf(site, kubeletConfiguration)).to.equal(working);
+  });
+
+  it("spares a key that a flag in another file has too, also after that flag's repair", async () => {
+    const site = await Site.withFiles(1);
+    const working = `${textOf(site, kubeletConfiguration)}evictionHard:\n  memory.available: 1Gi\n`;
+    site.inject({ kind: "file-written", node, path: kubeletConfiguration, text: working });
+    const text = textOf(site, kubeletFlags).replace("--v=2", "--v=2 --eviction-soft=memory.available<2Gi");
+    const error = "grace period must be specified for the soft eviction threshold memory.available";
+    writeBroken(site, "kubelet", kubeletFlags, text, error);
+    expect((await site.up()).failures).to.deep.equal([]);
+    expect(textOf(site, kubeletConfiguration)).to.equal(working);
+  });
+
+  for (const [what, reader, path, added, error] of [
+    [
+      "a key that is also a plain word",
+      "kubelet",
+      kubeletConfiguration,
+      "systemReserved:\n  memory: 2Gi\n",
+      "failed to run Kubelet: fork/exec /usr/sbin/iptables: cannot allocate memory",
+    ],
+    [
+      "hardening for a lost sysctl",
+      "kubelet",
+      kubeletConfiguration,
+      "protectKernelDefaults: true\n",
+      "invalid kernel flag: vm/overcommit_memory, expected value: 1, actual value: 0",
+    ],
+    [
+      "the only change of a file that cannot be opened",
+      "kubelet",
+      kubeletConfiguration,
+      "podPidsLimit: 4096\n",
+      `failed to load kubelet config file, path: ${kubeletConfiguration}, error: permission denied`,
+    ],
+    [
+      "a directory with a damaged database",
+      "containerd",
+      runtimeConfiguration,
+      'state = "/data/containerd"\n',
+      "containerd: failed to open database file /data/containerd/io.containerd.metadata.v1.bolt/meta.db: invalid database",
+    ],
+  ])
+    it(`does not fall on ${what}`, async () => {
+      const site = await Site.withFiles(1);
+      const text = added + textOf(site, path);
+      writeBroken(site, reader, path, text, error);
+      expect(reasonsOf((await site.up()).plan)).to.include("revert-needs-consent");
+      expect(textOf(site, path)).to.equal(text);
+    });
+
+  it("falls on the only change of a file whose content is rejected", async () => {
+    const site = await Site.withFiles(1);
+    const text = `${textOf(site, kubeletConfiguration)}podPidsLimit: 4096\n`;
+    writeBroken(site, "kubelet", kubeletConfiguration, text, `failed to decode ${kubeletConfiguration}`);
+    await site.settles();
+  });
+
+  for (const [what, change] of [
+    [
+      "another runtime",
+      (text: string) => `${text}[plugins.cri.containerd.runtimes.kata.options]\nSystemdCgroup = false\n`,
+    ],
+    [
+      "a file that an import may override",
+      (text: string) => `imports = ["conf.d/*.toml"]\nSystemdCgroup = false\n${text}`,
+    ],
+  ] as const)
+    it(`spares the cgroup driver of ${what}`, async () => {
+      const site = await Site.withFiles(1);
+      const text = change(textOf(site, runtimeConfiguration));
+      site.inject({ kind: "file-written", node, path: runtimeConfiguration, text });
+      site.inject({ kind: "reader-restarted", node, reader: "containerd" });
+      expect(reasonsOf((await site.up()).plan)).to.deep.equal(["revert-needs-consent"]);
+      expect(textOf(site, runtimeConfiguration)).to.equal(text);
+    });
 });

@@ -24,10 +24,10 @@ describe("the diagnostics of a kubelet that is not running", () => {
     writeFileSync(join(root, "systemctl"), `#!/bin/sh\n${systemctl}\n`, { mode: 0o755 });
     writeFileSync(join(root, "journalctl"), `#!/bin/sh\ncat ${root}/journal\n`, { mode: 0o755 });
     const env = { PATH: `${root}:/usr/bin:/bin`, LC_ALL: "C" };
-    return spawnSync("sh", ["-c", renderTemplate(`nodes/diagnostics/${section}`, { etcdUnit: "etcd.service" })], {
-      env,
-      encoding: "utf8",
-    }).stdout;
+    const script = renderTemplate(`nodes/diagnostics/${section}`, { etcdUnit: "etcd.service" })
+      .replace(/\/etc\/(containerd|default)\//g, `${root}/`)
+      .replace("-uid 0", "");
+    return spawnSync("sh", ["-c", script], { env, encoding: "utf8" }).stdout;
   }
   const start = (words: string) => `ExecStart={ path=/nowhere/kubelet ; argv[]=/nowhere/kubelet${words} ; pid=0 }`;
   const environment = 'Environment="ARGS=--kubeconfig=/k.conf --manifest-url-header=a:secret" MORE=--config=/c.yaml';
@@ -42,6 +42,24 @@ describe("the diagnostics of a kubelet that is not running", () => {
 
   it("leave the flags unknown if a wrapper script starts the kubelet", () =>
     expect(flagsOf("ExecStart={ path=/nowhere/run.sh ; argv[]=/nowhere/run.sh ; pid=0 }")).to.equal(undefined));
+
+  it("have no flag from a comment", () => {
+    writeFileSync(join(root, "kubelet"), '#ARGS="--cgroup-driver=cgroupfs"\nARGS="--cgroup-driver=systemd"\n');
+    const { flags } = diagnosticParsers.kubelet(run("kubelet", ["MainPID=0"]));
+    expect(flags).to.contain("--cgroup-driver=systemd").and.not.to.contain("cgroupfs");
+  });
+
+  it("have the cgroup driver of containerd's default runtime", () => {
+    const table = (name: string, value: boolean) =>
+      `[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.${name}.options]\nSystemdCgroup = ${value}\n`;
+    const cgroupsWith = (head: string) => {
+      writeFileSync(join(root, "config.toml"), head + table("kata", true) + table("'runc'", false));
+      return diagnosticParsers.kubelet(run("kubelet", ["MainPID=0"])).cgroups;
+    };
+    expect(cgroupsWith("")).to.equal("SystemdCgroup = false");
+    expect(cgroupsWith('  default_runtime_name = "kata"\n')).to.equal("SystemdCgroup = true");
+    expect(cgroupsWith('default_runtime_name = "crun"\n')).to.equal("");
+  });
 
   it("have the program, its exit status and the author of each line, but not the arguments", () => {
     const properties = ["ActiveState=failed", "UnitFileState=disabled", "ExecMainStatus=203", start(" --token=secret")];

@@ -45,6 +45,9 @@ const retrySeconds = 15;
 const ofSettings =
   /^((kubelet|runtime)-configuration-broken|cri-disabled|cgroup-driver|static-pod-path|cpu-manager-state|unit-setup-fails|setting-(invalid|rejected)|pod-refused|out-of-memory|probe-\w+)$/;
 
+/** These lie in the host or in stored data. Their errors quote settings that have worked. */
+const ofMachine = /^(kernel-setting|runtime-data-damaged)$/;
+
 export function findFailures(
   at: FileNode,
   differences: readonly Difference[],
@@ -89,15 +92,19 @@ export function findFailures(
       .map(({ cause, evidence = "" }) => settingsIn(name, `${cause} ${evidence}`) ?? "")
       .join(" ");
   const ofCauses = ofStarts.flatMap((cause) => {
-    const { about = "", evidence = "" } = cause;
+    const { about = "", evidence = "", code = "" } = cause;
     const text = textOf([cause]).replace(settingsIn(about, evidence) ?? "", "");
-    return about === "host" ? [] : withoutVictims(text, manifestPod(node, about));
+    return about === "host" || ofMachine.test(code) ? [] : withoutVictims(text, manifestPod(node, about));
   });
+  const errorOf = (name: string): string =>
+    causesOf(name).some(({ code = "" }) => ofMachine.test(code))
+      ? ""
+      : withoutVictims(lastErrorOf(at, name), manifestPod(node, name));
   return {
     failing,
     undecided: idle.filter((name) => !failing.includes(name) && mayBeOfSettings(name)),
     down,
-    errors: new Map(components.map((name) => [name, withoutVictims(lastErrorOf(at, name), manifestPod(node, name))])),
+    errors: new Map(components.map((name) => [name, errorOf(name)])),
     ofStarts: [...ofCauses, hasAlarm ? "--quota-backend-bytes ETCD_QUOTA_BACKEND_BYTES" : ""].join("\n"),
     ofRequests: textOf([...requests, ...diagnose(at, requests).filter(isSpecific)]),
     subjects: new Map(components.map((name) => [name, subjectsOf(name)])),

@@ -8,40 +8,27 @@
 //   the reader fails, and nothing is at stake         all of it
 //   the reader is stopped, or fails for other reasons nothing
 
-import { misleadsProbe } from "../../../causes/pods/probe-elsewhere";
-import { kubeletDriver } from "../../../causes/runtime/cgroup-driver";
-import { objectAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
-import { hostOfUrl } from "../../../core/url";
-import { identityFlags } from "../../../etcd/disagreements";
 import { outdatedBecause } from "../../../nodes/container-diff";
 import { isMembershipChange } from "../../../nodes/files/formats";
-import { observedFile, observedUnit, readerStart } from "../../../nodes/files/readers";
-import { containersOf, type NodeObservation, valueIn } from "../../../nodes/observation";
+import { observedFile, readerStart } from "../../../nodes/files/readers";
+import { containersOf, type NodeObservation } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { containersIn } from "../../../nodes/pod";
-import { moveOf } from "../certificates/names";
-import { mainContainer, manifestPod } from "../changes/live-pod";
-import { declaredAt, readersAt } from "../files/changes";
-import {
-  type FileNode,
-  isPod,
-  isWorking,
-  memberOf,
-  openRecords,
-  podRunners,
-  runsPods,
-  statusOf,
-} from "../files/components";
+import { manifestPod } from "../changes/live-pod";
+import { type FileNode, isPod, openRecords, podRunners, runsPods, statusOf } from "../files/components";
 import type { Difference } from "./difference";
 import { type Failures, findFailures } from "./failures";
-import { names, namesMount, subjectOf } from "./naming";
-import { type Stake, settingName, valuesOf } from "./stakes";
+import { isFatal } from "./fatal";
+import { names, namesMount, singlesOut, subjectOf, withoutNamedItems } from "./naming";
+import { type Stake, settingName } from "./stakes";
 
 export interface Fault {
   /** Selects the settings to repair. */
   readonly isFaulty: (change: PropertyChange) => boolean;
+  /** For a faulty list with items that may work: its value without the faulty items. */
+  readonly pruned?: (change: PropertyChange) => string | undefined;
   /** True if the only evidence is a failed API request, which may still pass by itself. */
   readonly isSuspected?: true;
 }
@@ -55,8 +42,13 @@ export interface NodeFaults {
 
 type StakeOf = (change: PropertyChange, difference: Difference) => Stake;
 
+type IsNamed = (text: string, change: PropertyChange, difference: Difference) => boolean;
+
 /** The kubelet may need this long to stop the old pod of a changed manifest. */
 const podStopSeconds = 60;
+
+/** An error may also quote a file that cannot be opened, or advise a setting for it. */
+const ofContent = /invalid|validat|pars(e|ing)|unmarshal|decod|toml|yaml|json|unknown|unsupported/i;
 
 const whole: Fault = { isFaulty: () => true };
 
@@ -73,9 +65,11 @@ export function findFaults(
   const undecided = [...failures.undecided, ...arriving.map(({ subject }) => subject)];
   const faults = new Map<Difference, Fault>();
   const open = differences.filter((difference) => !isBeingLoaded(difference));
+  const isNamedIn: IsNamed = (text, change, difference) =>
+    stakeOf(change, difference) === "none" ? names(text, change) : singlesOut(text, change, difference, differences);
   for (const difference of open) {
     const isUntried = runsDeclaredPod(difference) && !arriving.includes(difference);
-    const fault = isUntried ? whole : findOwnFault(difference, failures);
+    const fault = isUntried ? whole : findOwnFault(difference, failures, isNamedIn);
     if (fault !== undefined) faults.set(difference, fault);
   }
   const broken = [...failures.down, ...failures.failing];
@@ -93,9 +87,11 @@ export function findFaults(
     }
   }
   if (faults.size > 0) return { faults, doubtful, undecided };
-  const isNamed = (change: PropertyChange): boolean => names(failures.ofRequests, change);
-  const suspected = open.find(({ part, changes }) => part !== "attributes" && changes.some(isNamed));
+  const suspected = open.find(
+    (own) => own.part !== "attributes" && own.changes.some((change) => isNamedIn(failures.ofRequests, change, own)),
+  );
   if (suspected === undefined) return { faults, doubtful, undecided };
+  const isNamed = (change: PropertyChange): boolean => isNamedIn(failures.ofRequests, change, suspected);
   // The reader runs now, and may not start with only some of the flags that belong together.
   const families = suspected.changes
     .filter((change) => change.flag !== undefined && isNamed(change))
@@ -110,11 +106,16 @@ function onlySuspect({ subject, readers, changes }: Difference, failures: Failur
   const subjects = readers.map((reader) => failures.subjects.get(reader)).join(" ");
   const named = changes.filter((change) => subjectOf(subjects, change) !== undefined);
   if (new Set(named.map((change) => subjectOf(subjects, change))).size === 1) return named;
-  const isRejected = subject.startsWith("/") && readers.some((name) => failures.errors.get(name)?.includes(subject));
+  const rejects = (error = ""): boolean => error.includes(subject) && ofContent.test(error.replaceAll(subject, ""));
+  const isRejected = subject.startsWith("/") && readers.some((name) => rejects(failures.errors.get(name)));
   return isRejected && changes.length === 1 ? changes : [];
 }
 
-function findOwnFault(difference: Difference, { errors, ofStarts, failing }: Failures): Fault | undefined {
+function findOwnFault(
+  difference: Difference,
+  { errors, ofStarts, failing }: Failures,
+  isNamedIn: IsNamed,
+): Fault | undefined {
   const { part, subject, readers, changes } = difference;
   const evidence = [ofStarts, ...readers.map((reader) => errors.get(reader))].join("\n");
   if (part === "attributes") {
@@ -127,12 +128,13 @@ function findOwnFault(difference: Difference, { errors, ofStarts, failing }: Fai
       : undefined;
   }
   const isWrong = (change: PropertyChange): boolean =>
-    isFatal(change, difference) || names(evidence, change) || namesMount(evidence, change, difference);
+    isFatal(change, difference) || isNamedIn(evidence, change, difference) || namesMount(evidence, change, difference);
   // A volume's type must fit its path.
   const hostPathOf = ({ path }: PropertyChange): string | undefined => /^.*\.hostPath(?=\.)/.exec(path)?.[0];
   const volumes = changes.filter(isWrong).flatMap((change) => hostPathOf(change) ?? []);
   const isFaulty = (change: PropertyChange): boolean => isWrong(change) || volumes.includes(hostPathOf(change) ?? "");
-  return changes.length === 0 || changes.some(isFaulty) ? { isFaulty } : undefined;
+  const pruned = (change: PropertyChange) => withoutNamedItems(evidence, change);
+  return changes.length === 0 || changes.some(isFaulty) ? { isFaulty, pruned } : undefined;
 }
 
 function lacksOwnerRight(live: unknown, declared: unknown): boolean {
@@ -168,62 +170,6 @@ function runsDeclaredPod({ at: { node, declared }, part, subject: pod }: Differe
       return seen === undefined || outdatedBecause(from, container, seen) !== undefined;
     });
   return !differsFrom(wanted) && differsFrom(live);
-}
-
-/** Checks for a setting that is wrong whether or not its reader has failed with it yet. */
-export function isFatal(change: PropertyChange, { at, part, subject, readers }: Difference): boolean {
-  const { etcd, nodes } = at.controlPlane;
-  if (namesFormerHost(change, at) || splitsCgroupDrivers(change, at)) return true;
-  if (part === "content" && declaredAt(at, subject)?.kind === "shared") {
-    const members = Object.values(etcd?.members ?? {}).flatMap(({ peerUrl, clientUrl }) =>
-      [peerUrl, clientUrl].map(hostOfUrl),
-    );
-    const isOfNode = [...members, ...Object.keys(nodes), "localhost"].some(
-      (host) => host && names(host, { ...change, observed: undefined }),
-    );
-    return isOfNode || String(change.observed ?? "") === "";
-  }
-  if (isMembershipChange(change) || (part === "manifest" && failsOwnProbe(change, at, subject))) return true;
-  const member = memberOf(at) ?? "etcd";
-  if (!readers.includes(member)) return false;
-  const name = settingName(change).replace(/^(service-environment-)?etcd-/, "");
-  const isOfData = /(data|wal)-dir$/.test(name) || (/-volume/.test(name) && change.desired !== undefined);
-  return isOfData || (identityFlags.some((flag) => flag === name) && !isWorking(at, member));
-}
-
-/** The kubelet ends a container whose liveness probe keeps failing, although it may work until then. HTTP probes are anonymous. */
-function failsOwnProbe(change: PropertyChange, { node }: FileNode, pod: string): boolean {
-  const live = manifestPod(node, pod) ?? {};
-  if (misleadsProbe(pod, live, change.flag)) return true;
-  if (change.flag !== "--anonymous-auth" || valuesOf(change)[0] !== "false") return false;
-  const request = objectAt(mainContainer(live, pod), "livenessProbe", "httpGet");
-  return request.path !== undefined && request.httpHeaders === undefined;
-}
-
-/** The running pods keep working when the kubelet and containerd use different drivers, but no new pod does. */
-function splitsCgroupDrivers(change: PropertyChange, at: FileNode): boolean {
-  if (!/(systemd-cgroup|cgroup-driver)$/.test(settingName(change))) return false;
-  const settingsOf = (reader: string): string =>
-    (valueIn(at.node.files)?.files ?? [])
-      .filter(({ path }) => readersAt(at, path).includes(reader))
-      .map(({ text = "" }) => text)
-      .join("\n");
-  const [kubelet, containerd] = ["kubelet", "containerd"].map((unit) => observedUnit(at.node, unit)?.version);
-  const own = kubeletDriver(settingsOf("kubelet"), `v${kubelet}`, containerd);
-  const runtimes = [...settingsOf("containerd").matchAll(/^\s*SystemdCgroup *= *(true|false)/gm)];
-  return (
-    own !== undefined && runtimes.length > 0 && runtimes.every(([, on]) => (on === "true") !== (own === "systemd"))
-  );
-}
-
-/** Checks for the former address of a node that has moved, or the address of a retired member. */
-function namesFormerHost(change: PropertyChange, { controlPlane }: FileNode): boolean {
-  const former = [
-    ...Object.keys(controlPlane.nodes).map((name) => moveOf(controlPlane, name)?.from),
-    ...Object.values(controlPlane.etcd?.retired ?? {}).map(({ peerUrl }) => hostOfUrl(peerUrl)),
-  ];
-  const [live, declared] = valuesOf(change).map((value) => value.split(/[^\w.-]+/));
-  return former.some((host) => host !== undefined && live?.includes(host) && !declared?.includes(host));
 }
 
 /** Checks for a file that a repair has just written. Its reader's last error is from before. */

@@ -22,7 +22,7 @@ import { isEdit } from "./history";
 import { beforePause, withProtectiveFlags } from "./lost-manifests";
 import { repairPod, repairSyntax, repairText } from "./partial-repair";
 import { isProvenByPeer, type RiskyChange, refuseRevert } from "./reverts";
-import { type Stake, stakeOf } from "./stakes";
+import { type Stake, stakeOf, valuesOf } from "./stakes";
 import { withoutUnprovenEdit } from "./unproven-edits";
 
 export interface Verdict {
@@ -166,18 +166,28 @@ function isFailingWithout(at: FileNode, reader: string): boolean {
 // guard: repair-reverts-working-change
 function partialRepair(
   difference: Difference,
-  { isFaulty }: Fault,
+  { isFaulty, pruned }: Fault,
   riskyIn: (difference: Difference, changes?: readonly PropertyChange[]) => readonly RiskyChange[],
 ): JsonObject | string | undefined {
   const { at, part, subject, changes } = difference;
+  const lists = riskyIn(difference, changes.filter(isFaulty)).flatMap(({ change }) => {
+    const [[items], kept] = [valuesOf(change), pruned?.(change)];
+    return kept === undefined ? [] : [{ change, prune: (text: string) => text.replace(items, kept) }];
+  });
   if (part === "manifest") {
     const [live = {}, declared = {}] = [manifestPod(at.node, subject), at.declared.staticPods[subject]];
-    const isAtStake = riskyIn(difference).some(({ change }) => !isFaulty(change));
-    return isAtStake ? repairPod(live, declared, changes.filter(isFaulty)) : undefined;
+    const isAtStake = lists.length > 0 || riskyIn(difference).some(({ change }) => !isFaulty(change));
+    const repairs = changes.filter(isFaulty).map((change) => {
+      const list = lists.find((own) => own.change === change);
+      return list === undefined ? change : { ...change, desired: list.prune(String(change.observed)) };
+    });
+    return isAtStake ? repairPod(live, declared, repairs) : undefined;
   }
   const [live, file] = [observedFile(at.node, subject)?.text, at.declared.files?.[subject]];
   if (part !== "content" || live === undefined || file?.kind !== "configuration" || file.content === undefined)
     return undefined;
+  const shorter = lists.reduce((text, { prune }) => prune(text), live);
+  if (shorter !== live) return shorter;
   const isKept = (change: PropertyChange): boolean => riskyIn(difference, [change]).length > 0;
   const text =
     changes.length === 0

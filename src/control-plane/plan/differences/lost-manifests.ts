@@ -12,7 +12,7 @@ import { flagValues } from "../changes/flag-rules";
 import { mainContainer, manifestPod, pausedPod } from "../changes/live-pod";
 import { type FileNode, isWorking } from "../files/components";
 import { type Difference, isVersionChange } from "./difference";
-import { isFatal } from "./faults";
+import { isFatal } from "./fatal";
 import { repairPod } from "./partial-repair";
 import { stakeOf } from "./stakes";
 

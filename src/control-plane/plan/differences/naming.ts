@@ -3,8 +3,10 @@
 import { type JsonObject, objectsAt, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { parsePath } from "../../../core/property-path";
+import { isFileDrift } from "../../../nodes/files/drift";
 import { quantityOf } from "../../../nodes/plan/canonical-pod";
 import { containersIn } from "../../../nodes/pod";
+import { openRecords } from "../files/components";
 import type { Difference } from "./difference";
 import { valuesOf } from "./stakes";
 
@@ -13,11 +15,52 @@ const commonKeys = /^(enabled|mode|path|name|value|port|image|level|type|command
 
 /** Checks whether a text names the setting, or a part of its live value that the declared one lacks. */
 export function names(text: string, change: PropertyChange): boolean {
-  if (text.trim() === "") return false;
+  return namesIn(text, change).length > 0;
+}
+
+/** Checks whether a text names the setting in words that can mean nothing else. A revert with a risk needs that. */
+export function singlesOut(text: string, change: PropertyChange, own: Difference, all: readonly Difference[]): boolean {
+  if (isAboutDeclaredFile(text, change, own)) return false;
+  const [key, section] = keysOf(change).toReversed();
+  const isNested = own.part === "content" && section !== undefined && !key?.startsWith("--");
+  // The error may be about a setting that has just been repaired, and is no longer a change.
+  const isAfterRepair = openRecords(own.at).some(({ path, state }) => state === "pending" && path !== own.subject);
+  const isVague = (word: string): boolean =>
+    isAfterRepair ||
+    (/^[a-z]+$/.test(word) && !new RegExp(`["']${word}\\\\?["']`).test(text)) ||
+    all
+      .flatMap(({ changes }) => changes)
+      .some((other) => keysOf(other).at(-2) !== section && namesIn(text, other).includes(word));
+  return namesIn(text, change).some((word) => !isNested || word !== key || text.includes(section) || !isVague(word));
+}
+
+/** A declared file needs its own repair, whatever points at it. That repair makes the revert of such a setting needless. */
+function isAboutDeclaredFile(text: string, change: PropertyChange, { at }: Difference): boolean {
+  const [path, declared] = valuesOf(change);
+  if (!path.startsWith("/") || !text.includes(path) || text.includes(`needs ${path}, but no volume`)) return false;
+  const isBroken = at.drifts.some((drift) => isFileDrift(drift) && drift.path === path);
+  const isUsed = at.declared.files?.[path] !== undefined || JSON.stringify(at.declared).includes(`=${path}"`);
+  return isBroken || (isUsed && declared === "");
+}
+
+/** Returns a list of names without the items that a text names, if other undeclared items remain. Those may have worked before. */
+export function withoutNamedItems(text: string, change: PropertyChange): string | undefined {
+  const [live, declared] = valuesOf(change);
+  if (!/^[\w=*-]+(,[\w=*-]+)+$/.test(live)) return undefined;
+  const nameOf = (item: string): string => item.replace(/^-|=.*/g, "");
+  const words = text.replaceAll(live, "").split(/[^\w-]+/);
+  const [items, wanted] = [live, declared].map((list) => list.split(",").filter(Boolean)) as [string[], string[]];
+  const kept = items.filter((item) => wanted.includes(item) || !words.includes(nameOf(item)));
+  if (kept.length === items.length || kept.every((item) => wanted.includes(item))) return undefined;
+  return [...kept, ...wanted.filter((item) => !kept.map(nameOf).includes(nameOf(item)))].join(",");
+}
+
+function namesIn(text: string, change: PropertyChange): readonly string[] {
+  if (text.trim() === "") return [];
   const [live, declared] = valuesOf(change);
   const [resources, kind] = /resources\.(limits|requests)/.exec(change.path) ?? [];
   // A higher limit and a lower request leave the pod more room, so their revert cannot help.
-  if (resources && (quantityOf(live) - quantityOf(declared)) * (kind === "limits" ? 1 : -1) > 0) return false;
+  if (resources && (quantityOf(live) - quantityOf(declared)) * (kind === "limits" ? 1 : -1) > 0) return [];
   const key = change.flag ?? resources ?? keyOf(change);
   const wordsOf = (value: string) => [...value.split(/[\s,="'{}[\]]+/), ...(value.match(/[\w.-]+/g) ?? [])];
   // A word such as "kubernetes" is in many errors, so a part of a path counts only if it has a digit, a dot or an underscore.
@@ -29,11 +72,15 @@ export function names(text: string, change: PropertyChange): boolean {
   return [...(commonKeys.test(key) ? [] : [key]), ...misspelled, ...parts]
     .map((word) => (/^--\w+-/.test(word) ? word.slice(2) : word))
     .filter((word) => word.length >= 4)
-    .some((word) => new RegExp(`(?<!\\w|\\w-)${word.replace(/[^\w-]/g, "\\$&")}(?![\\w-])`).test(text));
+    .filter((word) => new RegExp(`(?<!\\w|\\w-)${word.replace(/[^\w-]/g, "\\$&")}(?![\\w-])`).test(text));
 }
 
-function keyOf({ path }: PropertyChange): string {
-  return parsePath(path).findLast((part) => typeof part === "string") ?? "";
+function keysOf({ path }: PropertyChange): readonly string[] {
+  return parsePath(path).filter((part) => typeof part === "string");
+}
+
+function keyOf(change: PropertyChange): string {
+  return keysOf(change).at(-1) ?? "";
 }
 
 /** Returns the flag, the key or the top-level key of a change, if it is one of the settings that an error is about. */
