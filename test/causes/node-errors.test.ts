@@ -501,6 +501,7 @@ describe("different cgroup drivers in the two configurations", () => {
     expect(isFound("cgroupfs", { unitFlags: [...unitFlags, "--cgroup-driver=systemd"] })).to.equal(false);
     expect(isFound("cgroupfs", { unitFlags: [...unitFlags, "--config-dir=/etc/kubelet.d"] })).to.equal(false);
     expect(isFound("", { flags: "--cgroup-driver=cgroupfs\n--cgroup-driver=systemd" })).to.equal(false);
+    expect(isFound("", { unitFlags: [...unitFlags, "--cgroup-driver="] })).to.equal(false);
     expect(isFound("", { unitFlags: undefined })).to.equal(false);
     expect(isFound("", { unitFlags })).to.equal(true);
   });

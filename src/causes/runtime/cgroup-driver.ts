@@ -72,9 +72,9 @@ export function kubeletDriver(
   if (!containerdVersion.startsWith("1.") && (minorVersionOf(version) ?? askingMinor) >= askingMinor) return undefined;
   const text = settings.replace(/#.*/g, "");
   const flag = [...text.matchAll(/--cgroup-driver[= ]["']?(systemd|cgroupfs)/g)].at(-1)?.[1];
-  // A drop-in may override the configuration.
-  if (flag !== undefined || text.includes("--config-dir")) return flag;
-  return /^cgroupDriver: *["']?(systemd|cgroupfs)/m.exec(text)?.[1];
+  // A drop-in, or a flag whose value was not read, may override the configuration.
+  if (/--(cgroup-driver|config-dir)/.test(text)) return flag;
+  return /^"?cgroupDriver"?: *["']?(systemd|cgroupfs)/m.exec(text)?.[1];
 }
 
 function describe(own: string, unit: string, runtime: string): string {

@@ -7,7 +7,7 @@ import { diffProperties, type ElementPair, type PropertyChange } from "../../cor
 import { mergeKeyOf } from "./canonical-pod";
 
 /** If an undeclared flag is within this many edits of the declared flag at the same index, it is reported as a typo of that flag. */
-const typoEditsMax = 3;
+export const typoEditsMax = 3;
 
 /** Returns the differences between two Pods, or between two values that contain Pods. Call `alignPod` on the observed Pod first. */
 export function diffPods(observed: JsonObject, desired: JsonObject): readonly PropertyChange[] {

@@ -3,6 +3,7 @@
 import { expect } from "chai";
 import { mapPods } from "../../../src/control-plane/plan/changes/adopt";
 import { fileAt } from "../../../src/nodes/world/disk";
+import { advance } from "../../../src/simulator";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
 import { reasonsOf, Site, writesOf } from "./changes/site";
 
@@ -191,31 +192,58 @@ describe("the blame for a failure", function () {
     expect(commandOf(site)).to.include(auditing);
   });
 
-  it("falls on the named item of a flag's list alone", async () => {
-    const site = await Site.adopted(1);
-    const working = "--enable-admission-plugins=NodeRestriction,AlwaysPullImages";
-    edit(site, apiServer, flag(`${working},PodNodeSelecter`));
-    failWith(
-      site,
-      apiServer,
-      '"command failed" err="enable-admission-plugins plugin \\"PodNodeSelecter\\" is unknown"',
-    );
-    const { failures, plan } = await site.up();
-    expect([failures, reasonsOf(plan)]).to.deep.equal([[], ["revert-needs-consent"]]);
-    expect(commandOf(site)).to.include(working);
+  const plugins = "--enable-admission-plugins=NodeRestriction,AlwaysPullImages";
+  for (const [wrong, item, repaired] of [
+    [[`${plugins},PodNodeSelecter`], "PodNodeSelecter", [plugins]],
+    [["--authorization-mode=Node,RBCA,Webhook"], "RBCA", ["--authorization-mode=Node,RBAC,Webhook"]],
+    [["--feature-gates", "Typo=true,KMSv1=true"], "Typo", ["--feature-gates", "KMSv1=true"]],
+  ] as const)
+    for (const nodes of [1, 3])
+      it(`falls on ${item} alone in ${wrong.join(" ")}, with ${nodes} nodes`, async () => {
+        const site = await Site.adopted(nodes);
+        const [name] = wrong[0].split("=");
+        edit(site, apiServer, (container) => {
+          container.command = [...container.command.filter((own) => own.split("=")[0] !== name), ...wrong];
+        });
+        failWith(site, apiServer, `"command failed" err="${name}: ${item} is unknown"`);
+        site.world = advance(site.world, 300);
+        const { failures } = await site.up();
+        expect(failures).to.deep.equal([]);
+        // A peer works with the declared feature gates, so their revert has no risk.
+        const isProven = item === "Typo" && nodes === 3;
+        const own = commandOf(site).filter((word) => word.startsWith(name) || word.includes("KMSv1"));
+        expect(own).to.deep.equal(isProven ? [] : repaired);
+      });
+
+  it("falls on an added flag that points at a declared file of another kind", async () => {
+    const site = await Site.withFiles(1);
+    edit(site, apiServer, flag("--kubelet-certificate-authority=/etc/kubernetes/pki/sa.key"));
+    failWith(site, apiServer, "error reading /etc/kubernetes/pki/sa.key: no valid certificates");
+    await site.settles();
   });
 
-  it("falls on the named item of a list in a file alone", async () => {
-    const site = await Site.withFiles(1);
-    const withGates = (gates: string) => textOf(site, kubeletFlags).replace("--v=2", `--v=2 --feature-gates=${gates}`);
-    const [working, text] = [
-      withGates("UserNamespacesSupport=true"),
-      withGates("Typo=true,UserNamespacesSupport=true"),
-    ];
-    writeBroken(site, "kubelet", kubeletFlags, text, "failed to set feature gates: unrecognized feature gate: Typo");
-    const { failures, plan } = await site.up();
-    expect([failures, reasonsOf(plan)]).to.deep.equal([[], ["revert-needs-consent"]]);
-    expect(textOf(site, kubeletFlags)).to.equal(working);
+  for (const separator of ["=", " "])
+    it(`falls on the named item alone, in a file with "--flag${separator}LIST"`, async () => {
+      const site = await Site.withFiles(1);
+      const withGates = (gates: string) =>
+        textOf(site, kubeletFlags).replace("--v=2", `--v=2 --feature-gates${separator}${gates}`);
+      const [working, text] = [
+        withGates("UserNamespacesSupport=true"),
+        withGates("Typo=true,UserNamespacesSupport=true"),
+      ];
+      writeBroken(site, "kubelet", kubeletFlags, text, "failed to set feature gates: unrecognized feature gate: Typo");
+      const { failures, plan } = await site.up();
+      expect([failures, reasonsOf(plan)]).to.deep.equal([[], ["revert-needs-consent"]]);
+      expect(textOf(site, kubeletFlags)).to.equal(working);
+    });
+
+  it("falls on one item of a list that only the error's subject points at", async () => {
+    const site = await Site.adopted(1);
+    const [manager, working] = ["kube-controller-manager", "--controllers=*,bootstrapsigner,tokencleaner,-ttl"];
+    edit(site, manager, flag(`${working},-nodelifecyle`));
+    failWith(site, manager, '"command failed" err="\\"nodelifecyle\\" is not in the list of known controllers"');
+    expect((await site.up()).failures).to.deep.equal([]);
+    expect(podOf(site, manager).spec.containers[0].command).to.include(working);
   });
 
   it("spares a key that another section has too", async () => {
@@ -284,22 +312,33 @@ describe("the blame for a failure", function () {
     await site.settles();
   });
 
-  for (const [what, change] of [
-    [
-      "another runtime",
-      (text: string) => `${text}[plugins.cri.containerd.runtimes.kata.options]\nSystemdCgroup = false\n`,
-    ],
-    [
-      "a file that an import may override",
-      (text: string) => `imports = ["conf.d/*.toml"]\nSystemdCgroup = false\n${text}`,
-    ],
-  ] as const)
-    it(`spares the cgroup driver of ${what}`, async () => {
+  const rewrite = (site: Site, reader: string, path: string, text: string) =>
+    site.inject({ kind: "file-written", node, path, text }, { kind: "reader-restarted", node, reader });
+
+  it("spares the cgroup driver of another runtime", async () => {
+    const site = await Site.withFiles(1);
+    const text = `${textOf(site, runtimeConfiguration)}[plugins.cri.containerd.runtimes.kata.options]\nSystemdCgroup = false\n`;
+    rewrite(site, "containerd", runtimeConfiguration, text);
+    expect(reasonsOf((await site.up()).plan)).to.deep.equal(["revert-needs-consent"]);
+    expect(textOf(site, runtimeConfiguration)).to.equal(text);
+  });
+
+  for (const isDeclared of [true, false])
+    it(`${isDeclared ? "falls on" : "spares"} the kubelet's driver if containerd's imports are ${isDeclared ? "" : "not "}declared`, async () => {
       const site = await Site.withFiles(1);
-      const text = change(textOf(site, runtimeConfiguration));
-      site.inject({ kind: "file-written", node, path: runtimeConfiguration, text });
-      site.inject({ kind: "reader-restarted", node, reader: "containerd" });
-      expect(reasonsOf((await site.up()).plan)).to.deep.equal(["revert-needs-consent"]);
-      expect(textOf(site, runtimeConfiguration)).to.equal(text);
+      const config = `imports = ["conf.d/*.toml"]\nSystemdCgroup = true\n${textOf(site, runtimeConfiguration)}`;
+      site.controlPlane = structuredClone(site.controlPlane);
+      const { files } = site.controlPlane.nodes[node];
+      files[runtimeConfiguration].content = config;
+      if (isDeclared)
+        files["/etc/containerd/conf.d/*.toml"] = { kind: "configuration", absent: true, services: ["containerd"] };
+      rewrite(site, "containerd", runtimeConfiguration, config);
+      await site.settles();
+      rewrite(site, "kubelet", kubeletConfiguration, textOf(site, kubeletConfiguration).replace("systemd", "cgroupfs"));
+      expect(reasonsOf((await site.up()).plan)).to.deep.equal(isDeclared ? [] : ["revert-needs-consent"]);
+      expect(textOf(site, kubeletConfiguration)).to.contain(isDeclared ? "systemd" : "cgroupfs");
+      rewrite(site, "kubelet", kubeletConfiguration, files[kubeletConfiguration].content);
+      rewrite(site, "containerd", runtimeConfiguration, config.replace("Cgroup = true", "Cgroup = false"));
+      await site.settles();
     });
 });

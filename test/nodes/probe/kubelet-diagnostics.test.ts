@@ -58,6 +58,7 @@ describe("the diagnostics of a kubelet that is not running", () => {
     };
     expect(cgroupsWith("")).to.equal("SystemdCgroup = false");
     expect(cgroupsWith('  default_runtime_name = "kata"\n')).to.equal("SystemdCgroup = true");
+    expect(cgroupsWith("systemdCgroup = true\n")).to.equal("systemdCgroup = true");
     expect(cgroupsWith('default_runtime_name = "crun"\n')).to.equal("");
   });
 

@@ -134,7 +134,8 @@ function textOf(findings: readonly Finding[]): string {
 function lastErrorOf(at: FileNode, name: string): string {
   const { state, problem = "" } = statusOf(at, name);
   const [file, newest] = [manifestOf(at.node, name), containersOf(at.node, name)?.[0]];
-  const isOutdated = file !== undefined && newest?.state === "exited" && isFromOlderManifest(file, newest);
+  const hasCrashed = newest !== undefined && (newest.state === "exited" || newest.reason === "CrashLoopBackOff");
+  const isOutdated = file !== undefined && hasCrashed && isFromOlderManifest(file, newest);
   // A service that was stopped has logged no error.
   const hasFailed = isPod(at, name)
     ? !isOutdated

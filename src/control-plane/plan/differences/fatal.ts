@@ -1,5 +1,6 @@
 // Finds the settings that are wrong whether or not their reader has failed with them yet.
 
+import { posix } from "node:path";
 import { misleadsProbe } from "../../../causes/pods/probe-elsewhere";
 import { kubeletDriver } from "../../../causes/runtime/cgroup-driver";
 import { objectAt } from "../../../core/json";
@@ -64,12 +65,16 @@ function splitsCgroupDrivers(change: PropertyChange, at: FileNode): boolean {
       .split("\n", 1)[0]
       ?.split(/[.[\]"']+/)
       .includes(runtime);
-  // An imported file that is not declared may override the others.
-  if (own === undefined || isOfOtherRuntime(change.path) || /^\s*imports *= *\[\s*["']/m.test(config)) return false;
+  // Outside the declaration, an imported file may give containerd the kubelet's new driver.
+  const imports = /^\s*imports *= *\[([^\]]*)/m.exec(config)?.[1]?.match(/[^\s"',]+/g) ?? [];
+  const mayFollow =
+    settingName(change).endsWith("cgroup-driver") &&
+    imports.some((path) => declaredAt(at, posix.resolve("/etc/containerd", path)) === undefined);
+  if (own === undefined || mayFollow || isOfOtherRuntime(change.path)) return false;
   const values = config
     .split(/^\s*\[/m)
     .flatMap((table) =>
-      isOfOtherRuntime(table) ? [] : (/^\s*SystemdCgroup *= *(true|false)/m.exec(table)?.[1] ?? []),
+      isOfOtherRuntime(table) ? [] : (/^\s*SystemdCgroup *= *(true|false)/im.exec(table)?.[1] ?? []),
     );
   return values.length > 0 && values.every((on) => (on === "true") !== (own === "systemd"));
 }

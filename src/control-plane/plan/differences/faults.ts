@@ -83,7 +83,10 @@ export function findFaults(
       // The failure may have another cause, and a repair is not taken back. So there is no guessing.
       if (isOrdinary) faults.set(difference, whole);
       else if (blamed.length > 0)
-        faults.set(difference, { isFaulty: (change) => blamed.some(({ path }) => path === change.path) });
+        faults.set(difference, {
+          isFaulty: (change) => blamed.some(({ path }) => path === change.path),
+          pruned: (change) => withoutNamedItems(failures.errors.get(component) ?? "", change),
+        });
     }
   }
   if (faults.size > 0) return { faults, doubtful, undecided };

@@ -172,14 +172,16 @@ function partialRepair(
   const { at, part, subject, changes } = difference;
   const lists = riskyIn(difference, changes.filter(isFaulty)).flatMap(({ change }) => {
     const [[items], kept] = [valuesOf(change), pruned?.(change)];
-    return kept === undefined ? [] : [{ change, prune: (text: string) => text.replace(items, kept) }];
+    return kept === undefined ? [] : [{ change, prune: (text: string) => text.replaceAll(items.trim(), kept) }];
   });
   if (part === "manifest") {
     const [live = {}, declared = {}] = [manifestPod(at.node, subject), at.declared.staticPods[subject]];
     const isAtStake = lists.length > 0 || riskyIn(difference).some(({ change }) => !isFaulty(change));
-    const repairs = changes.filter(isFaulty).map((change) => {
+    // A list may follow its flag as a separate argument. That flag stays.
+    const repairs = changes.filter(isFaulty).flatMap((change) => {
       const list = lists.find((own) => own.change === change);
-      return list === undefined ? change : { ...change, desired: list.prune(String(change.observed)) };
+      if (list !== undefined) return { ...change, desired: list.prune(String(change.observed)) };
+      return change.flag !== undefined && lists.some((own) => own.change.flag === change.flag) ? [] : change;
     });
     return isAtStake ? repairPod(live, declared, repairs) : undefined;
   }

@@ -1,14 +1,16 @@
 // Decides whether an error, or a cause of doctor's, points at a setting.
 
+import { editDistance } from "../../../core/edit-distance";
 import { type JsonObject, objectsAt, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { parsePath } from "../../../core/property-path";
 import { isFileDrift } from "../../../nodes/files/drift";
 import { quantityOf } from "../../../nodes/plan/canonical-pod";
+import { typoEditsMax } from "../../../nodes/plan/pod-diff";
 import { containersIn } from "../../../nodes/pod";
 import { openRecords } from "../files/components";
 import type { Difference } from "./difference";
-import { valuesOf } from "./stakes";
+import { settingName, valuesOf } from "./stakes";
 
 /** These keys say nothing without their section. */
 const commonKeys = /^(enabled|mode|path|name|value|port|image|level|type|command|args|kind|version|root|line)$/;
@@ -40,19 +42,27 @@ function isAboutDeclaredFile(text: string, change: PropertyChange, { at }: Diffe
   if (!path.startsWith("/") || !text.includes(path) || text.includes(`needs ${path}, but no volume`)) return false;
   const isBroken = at.drifts.some((drift) => isFileDrift(drift) && drift.path === path);
   const isUsed = at.declared.files?.[path] !== undefined || JSON.stringify(at.declared).includes(`=${path}"`);
-  return isBroken || (isUsed && declared === "");
+  // A private key or a kubeconfig does not fit a setting for another kind of file.
+  const fits = settingName(change).includes(/\.key$/.test(path) ? "key" : /\.conf$/.test(path) ? "kubeconfig" : "");
+  return isBroken || (isUsed && fits && declared === "");
 }
 
 /** Returns a list of names without the items that a text names, if other undeclared items remain. Those may have worked before. */
 export function withoutNamedItems(text: string, change: PropertyChange): string | undefined {
-  const [live, declared] = valuesOf(change);
+  const [live = "", declared = ""] = valuesOf(change).map((value) => value.trim());
   if (!/^[\w=*-]+(,[\w=*-]+)+$/.test(live)) return undefined;
   const nameOf = (item: string): string => item.replace(/^-|=.*/g, "");
-  const words = text.replaceAll(live, "").split(/[^\w-]+/);
-  const [items, wanted] = [live, declared].map((list) => list.split(",").filter(Boolean)) as [string[], string[]];
-  const kept = items.filter((item) => wanted.includes(item) || !words.includes(nameOf(item)));
-  if (kept.length === items.length || kept.every((item) => wanted.includes(item))) return undefined;
-  return [...kept, ...wanted.filter((item) => !kept.map(nameOf).includes(nameOf(item)))].join(",");
+  const words = text
+    .replaceAll(live, "")
+    .split(/[^\w-]+/)
+    .map(nameOf);
+  const [items, wanted] = [live.split(","), declared.split(",").filter((item) => item !== "")];
+  const isNamed = (item: string): boolean => !wanted.includes(item) && words.includes(nameOf(item));
+  if (!items.some(isNamed) || items.every((item) => isNamed(item) || wanted.includes(item))) return undefined;
+  // The order can matter, so a mistyped declared item is corrected in its place.
+  const meant = (item: string): string | undefined =>
+    wanted.find((own) => !items.includes(own) && editDistance(nameOf(own), nameOf(item)) <= typoEditsMax);
+  return items.flatMap((item) => (isNamed(item) ? (meant(item) ?? []) : item)).join(",");
 }
 
 function namesIn(text: string, change: PropertyChange): readonly string[] {
