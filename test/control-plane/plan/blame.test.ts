@@ -341,4 +341,47 @@ describe("the blame for a failure", function () {
       rewrite(site, "containerd", runtimeConfiguration, config.replace("Cgroup = true", "Cgroup = false"));
       await site.settles();
     });
+
+  it("leaves the header of a TOML section whole", async () => {
+    const site = await Site.withFiles(1);
+    const registry = '[plugins."io.containerd.grpc.v1.cri".registry';
+    const mirror = `${registry}.mirrors."localhost:5000"]\nendpoint = ["http://127.0.0.1:5000"]\n`;
+    const before = textOf(site, runtimeConfiguration);
+    const text = `${before}${registry}]\nconfig_path = "/etc/containerd/certs.d"\n${mirror}`;
+    writeBroken(
+      site,
+      "containerd",
+      runtimeConfiguration,
+      text,
+      "`mirrors` cannot be set when `config_path` is provided",
+    );
+    expect((await site.up()).failures).to.deep.equal([]);
+    expect(textOf(site, runtimeConfiguration)).to.equal(`${before}${registry}]\n${mirror}`);
+  });
+
+  for (const isLoaded of [true, false])
+    it(`restarts a running reader after a partial repair ${isLoaded ? "if" : "only if"} it has loaded the rest`, async () => {
+      const site = await Site.withFiles(1);
+      const before = textOf(site, runtimeConfiguration);
+      const working = `state = "/data/state"\n${before}`;
+      rewrite(
+        site,
+        "containerd",
+        runtimeConfiguration,
+        isLoaded ? `SystemdCgroup = false\n${working}` : `temp = "/data/tmp"\n${before}`,
+      );
+      if (!isLoaded)
+        site.inject({
+          kind: "file-written",
+          node,
+          path: runtimeConfiguration,
+          text: `SystemdCgroup = false\n${working}`,
+        });
+      const { applied, failures, plan } = await site.up();
+      expect([failures, reasonsOf(plan)]).to.deep.equal([[], ["revert-needs-consent"]]);
+      expect(textOf(site, runtimeConfiguration)).to.equal(working);
+      expect(applied.some(({ kind, service }) => kind === "restartService" && service === "containerd")).to.equal(
+        isLoaded,
+      );
+    });
 });

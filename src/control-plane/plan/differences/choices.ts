@@ -5,6 +5,7 @@ import { manifestPod } from "../changes/live-pod";
 import type { FileChoice } from "../files/changes";
 import { manifestPathOf } from "../files/manifests";
 import type { Verdict } from ".";
+import { pendingWrite } from "./difference";
 
 export interface Choices {
   /** "NODE POD" -> the Pod that the node must have. */
@@ -23,6 +24,8 @@ export function choicesFor(verdicts: readonly Verdict[], kept: readonly Verdict[
     const { at, part, subject } = difference;
     const place = { node: at.node.node, path: subject };
     const isKept = kept.includes(verdict);
+    // After a partial repair, the readers must load the rest again. They had it before.
+    const isUntried = difference.isUntried === true && !pendingWrite(difference)?.restart.length;
     if (part === "manifest") {
       const pod = isKept ? manifestPod(at.node, subject) : repair;
       if (isJsonObject(pod)) pods.set(`${place.node} ${subject}`, pod);
@@ -31,8 +34,8 @@ export function choicesFor(verdicts: readonly Verdict[], kept: readonly Verdict[
       if (isKept) files.push({ ...place, keepsAttributes: true });
     } else if (isKept) {
       keptFiles.push(place);
-      if (difference.isUntried && kind === "working-change") files.push({ ...place, isUntried: true });
-    } else if (typeof repair === "string") files.push({ ...place, text: repair });
+      if (isUntried && kind === "working-change") files.push({ ...place, isUntried: true });
+    } else if (typeof repair === "string") files.push({ ...place, text: repair, ...(isUntried && { isUntried }) });
     else if (kind === "working-change") files.push({ ...place, revert: isRisky ? "risky" : "ordinary" });
   }
   return { pods, keptFiles, files };

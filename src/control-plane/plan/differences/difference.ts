@@ -10,7 +10,7 @@ import { versionedImage } from "../../../nodes/image";
 import { valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { declaredAt } from "../files/changes";
-import type { FileNode } from "../files/components";
+import { type FileNode, openRecords } from "../files/components";
 import { isStillDeclared, isTakenBack, manifestPathOf } from "../files/manifests";
 import { IgnoredParts } from "../scope/ignored-parts";
 
@@ -32,6 +32,15 @@ export function describeDifference({ part, subject }: Pick<Difference, "part" | 
   return { manifest: `the manifest of ${subject}`, content: subject, attributes: `the mode or owner of ${subject}` }[
     part
   ];
+}
+
+/** Returns the record of the unfinished write that gave a file its content. */
+export function pendingWrite({ at, subject }: Difference): FileRecord | undefined {
+  const changedAt = observedFile(at.node, subject)?.changedAtSeconds;
+  return openRecords(at).find(
+    ({ path, state, writtenAtSeconds }) =>
+      path === subject && state === "pending" && (changedAt === undefined || changedAt <= writtenAtSeconds + 1),
+  );
 }
 
 export function isVersionChange({ path, observed, desired }: PropertyChange): boolean {

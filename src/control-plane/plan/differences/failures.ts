@@ -45,8 +45,8 @@ const retrySeconds = 15;
 const ofSettings =
   /^((kubelet|runtime)-configuration-broken|cri-disabled|cgroup-driver|static-pod-path|cpu-manager-state|unit-setup-fails|setting-(invalid|rejected)|pod-refused|out-of-memory|probe-\w+)$/;
 
-/** These lie in the host or in stored data. Their errors quote settings that have worked. */
-const ofMachine = /^(kernel-setting|runtime-data-damaged)$/;
+/** Its errors may quote a directory that has worked. */
+const ofStoredData = "runtime-data-damaged";
 
 export function findFailures(
   at: FileNode,
@@ -92,12 +92,12 @@ export function findFailures(
       .map(({ cause, evidence = "" }) => settingsIn(name, `${cause} ${evidence}`) ?? "")
       .join(" ");
   const ofCauses = ofStarts.flatMap((cause) => {
-    const { about = "", evidence = "", code = "" } = cause;
+    const { about = "", evidence = "", code } = cause;
     const text = textOf([cause]).replace(settingsIn(about, evidence) ?? "", "");
-    return about === "host" || ofMachine.test(code) ? [] : withoutVictims(text, manifestPod(node, about));
+    return about === "host" || code === ofStoredData ? [] : withoutVictims(text, manifestPod(node, about));
   });
   const errorOf = (name: string): string =>
-    causesOf(name).some(({ code = "" }) => ofMachine.test(code))
+    causesOf(name).some(({ code }) => code === ofStoredData)
       ? ""
       : withoutVictims(lastErrorOf(at, name), manifestPod(node, name));
   return {

@@ -11,14 +11,14 @@
 import type { PropertyChange } from "../../../core/property-diff";
 import { outdatedBecause } from "../../../nodes/container-diff";
 import { isMembershipChange } from "../../../nodes/files/formats";
-import { observedFile, readerStart } from "../../../nodes/files/readers";
+import { readerStart } from "../../../nodes/files/readers";
 import { containersOf, type NodeObservation } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { containersIn } from "../../../nodes/pod";
 import { manifestPod } from "../changes/live-pod";
-import { type FileNode, isPod, openRecords, podRunners, runsPods, statusOf } from "../files/components";
-import type { Difference } from "./difference";
+import { type FileNode, isPod, podRunners, runsPods, statusOf } from "../files/components";
+import { type Difference, pendingWrite } from "./difference";
 import { type Failures, findFailures } from "./failures";
 import { isFatal } from "./fatal";
 import { names, namesMount, singlesOut, subjectOf, withoutNamedItems } from "./naming";
@@ -176,15 +176,15 @@ function runsDeclaredPod({ at: { node, declared }, part, subject: pod }: Differe
 }
 
 /** Checks for a file that a repair has just written. Its reader's last error is from before. */
-function isBeingLoaded({ at, subject, readers, changes }: Difference): boolean {
-  const record = openRecords(at).find(({ path, state }) => path === subject && state === "pending");
+function isBeingLoaded(difference: Difference): boolean {
+  const { at, readers, changes } = difference;
+  const record = pendingWrite(difference);
   if (record === undefined || changes.length === 0 || changes.some(isMembershipChange)) return false;
-  const isRewritten = (observedFile(at.node, subject)?.changedAtSeconds ?? 0) > record.writtenAtSeconds + 1;
   const wasTried = (reader: string): boolean =>
     isPod(at, reader)
       ? (containersOf(at.node, reader)?.[0]?.createdAtSeconds ?? 0) > record.writtenAtSeconds
       : at.nowSeconds - Math.max(record.writtenAtSeconds, readerStart(at.node, reader) ?? 0) > 5;
-  return !isRewritten && !readers.some(wasTried);
+  return !readers.some(wasTried);
 }
 
 /** Returns the component's own differences. If it has none, those of the kubelet and the runtime count where no pod starts. */

@@ -112,7 +112,8 @@ export function namesMount(text: string, change: PropertyChange, { at, subject }
 
 /** An error of the machine quotes the path or the address that it has hit. Another one could fail too, but another port would not. */
 export function withoutVictims(error: string, pod: JsonObject = {}): string {
-  if (/no space left|disk quota exceeded|input\/output error|too many open files/i.test(error)) return "";
+  if (/no space left|disk quota exceeded|input\/output error|too many open files|invalid kernel flag/i.test(error))
+    return "";
   const isByManifest = containersIn(pod)
     .flatMap((container) => objectsAt(container, "volumeMounts"))
     .some(({ readOnly, mountPath }) => readOnly === true && error.includes(`${mountPath}`));

@@ -46,15 +46,23 @@ export function repairText(path: string, live: string, declared: string, isFault
   const pairs = (cut: typeof split) => (piece: Piece) => pairUp(cut(piece.live), cut(piece.declared));
   const words = (piece: Piece) => alignPieces(wordsOf(piece.live), wordsOf(piece.declared)).flatMap(singleWords);
   const finer = split === linesOf ? [pairs(blocksOf), pairs(linesOf), words] : [pairs(split)];
+  const changesBetween = (from: string, to: string): readonly PropertyChange[] => {
+    const difference = diffFile(path, from, to);
+    return difference.kind === "differs" ? difference.changes.flatMap(leavesOf) : [];
+  };
+  const known = changesBetween(live, declared).map(withoutIndexes);
+  const isInvented = (change: PropertyChange): boolean =>
+    change.desired !== undefined && !known.some((own) => own.startsWith(withoutIndexes(change)));
   const repair = (pieces: readonly Piece[], before: string, after: string, depth: number): string =>
     pieces
       .map((piece, index) => {
         if (piece.live === piece.declared) return piece.live;
         const [head, tail] = [before + liveText(pieces.slice(0, index)), liveText(pieces.slice(index + 1)) + after];
-        const effect = diffFile(path, live, head + piece.declared + tail);
-        const isValid = parseFile(path, head + piece.declared + tail)?.kind !== "invalid";
-        const changes = isValid && effect.kind === "differs" ? effect.changes.flatMap(leavesOf) : [];
-        const hasFault = changes.some(isFaulty);
+        const text = head + piece.declared + tail;
+        const changes = changesBetween(live, text);
+        // Without a section's header, or a word of it, the settings below would move to a section that nobody wrote.
+        const isValid = parseFile(path, text)?.kind !== "invalid" && (depth === 0 || !changes.some(isInvented));
+        const hasFault = isValid && changes.some(isFaulty);
         const hasKept = changes.some((change) => isKept(change) && !isFaulty(change));
         if (!hasFault) return depth > 0 && isValid && !hasKept ? piece.declared : piece.live;
         const parts = hasKept ? finer[depth]?.(piece) : undefined;
@@ -90,6 +98,10 @@ function splitterFor(declared: string): (text: string) => readonly string[] {
   if (!accessFile.test(declared)) return linesOf;
   const indent = Math.min(99, ...[...declared.matchAll(/^( *)- /gm)].map(([, spaces = ""]) => spaces.length));
   return (text) => text.split(new RegExp(`^(?= {0,${indent}}- )`, "m")).filter((part) => part !== "");
+}
+
+function withoutIndexes({ path }: PropertyChange): string {
+  return path.replace(/\[\d+\]/g, "");
 }
 
 function liveText(pieces: readonly Piece[]): string {

@@ -52,7 +52,7 @@ export interface FileChoice {
   /** The live text, with only its fault repaired. */
   readonly text?: string;
   readonly keepsAttributes?: true;
-  /** True for a file that stays, and that no reader has loaded. Its working readers are not restarted. */
+  /** True for a file that stays, at least in part, and that no reader has loaded. Its working readers are not restarted. */
   readonly isUntried?: true;
   /** Set if the live file works. The declared one may no longer work, and gets the same checks as an edit. */
   readonly revert?: "ordinary" | "risky";
@@ -149,10 +149,11 @@ function writeFor(at: FileNode, drift: FileDrift, sources: ChangeSources): FileW
     return { path, ...why, source: { kind: "text", text }, sparesWorkingReaders: true };
   }
   if (file?.kind !== "configuration" || file.content === undefined) return undefined;
-  const wanted = choiceFor(at, path, sources).text ?? file.content;
+  const { text: wanted = file.content, isUntried } = choiceFor(at, path, sources);
   const correct = (content: string): string =>
     etcdFileContent(at.controlPlane, sources.observations, node, path, content);
   const write = { path, ...why, source: { kind: "text", text: correct(wanted) } } as const;
+  if (isUntried) return { ...write, sparesWorkingReaders: true };
   if (drift.kind !== "file-differs" || !drift.changes.some(isMembershipChange)) return write;
   // etcd reads these settings only when it starts.
   if (drift.changes.every(isMembershipChange)) return { ...write, sparesWorkingReaders: true };

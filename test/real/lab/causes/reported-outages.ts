@@ -68,6 +68,7 @@ export const reportedOutages: readonly ReportedOutage[] = [
   {
     name: "a registry mirror that conflicts with containerd's config_path",
     source: "https://github.com/kubernetes-sigs/kubespray/pull/9743",
+    keepsChange: true,
     make: `printf '%s\\n' '[plugins."io.containerd.grpc.v1.cri".registry]' 'config_path = "/etc/containerd/certs.d"' \\
         '[plugins."io.containerd.grpc.v1.cri".registry.mirrors."localhost:5000"]' 'endpoint = ["http://127.0.0.1:5000"]' >> /etc/containerd/config.toml
       systemctl restart containerd || true
@@ -129,6 +130,7 @@ export const reportedOutages: readonly ReportedOutage[] = [
   {
     name: "a reservation for a cgroup that does not exist",
     source: "https://github.com/kubernetes/kubernetes/issues/96352",
+    keepsChange: true,
     make: `printf '%s\\n' 'enforceNodeAllocatable: [pods, kube-reserved]' 'kubeReserved: {cpu: 100m, memory: 512Mi}' \\
         'kubeReservedCgroup: /kubelet.slice' >> $kubelet_config
       systemctl restart kubelet`,
