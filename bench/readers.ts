@@ -106,7 +106,7 @@ async function sendInputs(): Promise<number> {
   process.once("SIGTERM", () => {
     isStopped = true;
   });
-  for (let inputs = 0; ; ) {
+  for (let inputs = 0; ;) {
     for (const totals of allTotals) {
       const count = Math.min(turn.count, wanted - inputs);
       if (count <= 0 || isStopped) return inputs;

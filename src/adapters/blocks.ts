@@ -5,7 +5,7 @@ export async function* inBlocks(source: AsyncIterable<Buffer>, bytes: number): A
   let block: Buffer | undefined;
   let used = 0;
   for await (const chunk of source) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       if (block === undefined && chunk.length - offset >= bytes) {
         yield chunk.subarray(offset, offset + bytes);
         offset += bytes;

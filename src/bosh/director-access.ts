@@ -50,8 +50,7 @@ export interface ShellUser {
 }
 
 export type ShellOutcome =
-  | { readonly kind: "ready"; readonly user: ShellUser }
-  | { readonly kind: "not-ready"; readonly message: string };
+  { readonly kind: "ready"; readonly user: ShellUser } | { readonly kind: "not-ready"; readonly message: string };
 
 /** Access to one director. An unreachable director throws a RecoveryError; a failed task is returned as a value. */
 export interface DirectorAccess {

@@ -2,12 +2,7 @@
 import type { InstanceRef } from "./deployment";
 
 export type ProblemType =
-  | "unresponsive_agent"
-  | "missing_vm"
-  | "missing_disk"
-  | "inactive_disk"
-  | "mount_info_mismatch"
-  | "invalid_problem";
+  "unresponsive_agent" | "missing_vm" | "missing_disk" | "inactive_disk" | "mount_info_mismatch" | "invalid_problem";
 
 export interface BoshProblem {
   /** Valid only until the next scan, which closes all open problems and assigns new ids. */

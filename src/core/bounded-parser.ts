@@ -30,8 +30,7 @@ export interface ParserJob {
 }
 
 export type ParserAnswer =
-  | { readonly result: unknown }
-  | { readonly error: ConstructorParameters<typeof RecoveryError>[0] };
+  { readonly result: unknown } | { readonly error: ConstructorParameters<typeof RecoveryError>[0] };
 
 export interface WorkerLimits {
   readonly heapBytes: number;

@@ -38,7 +38,7 @@ export function replaceEscaped(text: string, search: string, replacement: string
   if (!plain.includes("\\")) return plain;
   let result = "";
   let copied = 0;
-  for (let start = plain.indexOf(search.charAt(0)); start >= 0; ) {
+  for (let start = plain.indexOf(search.charAt(0)); start >= 0;) {
     const end = endOfEscaped(plain, start, search);
     if (end !== undefined) {
       result += plain.slice(copied, start) + replacement;

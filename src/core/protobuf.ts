@@ -41,7 +41,7 @@ export function readFields(bytes: Buffer): ReadonlyMap<number, bigint | Buffer> 
 /** Like `readFields`, but keeps every occurrence of a repeated field. */
 export function listFields(bytes: Buffer): readonly Field[] | undefined {
   const fields: Field[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const start = varintEnd(bytes, at);
     const end = start === undefined ? undefined : varintEnd(bytes, start);
     if (start === undefined || end === undefined) return undefined;

@@ -14,7 +14,7 @@ export function splitCommands(script: string): readonly ShellCommand[] {
   let depth = 0;
   let isChained = false;
   let isRedirected = false;
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const [character = "", next] = text.slice(at, at + 2);
     if (character === "#") at = text.indexOf("\n", at);
     else if (character === "\\" && next === "\n") at += 2;

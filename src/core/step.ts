@@ -50,5 +50,4 @@ export interface FileSums {
 }
 
 export type TransferOutcome =
-  | (Extract<StepOutcome, { kind: "done" }> & FileSums)
-  | Exclude<StepOutcome, { kind: "done" }>;
+  (Extract<StepOutcome, { kind: "done" }> & FileSums) | Exclude<StepOutcome, { kind: "done" }>;

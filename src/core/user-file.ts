@@ -14,7 +14,7 @@ export function readUserBytes(path: string, limit: Limit = limits.fileBytes): Bu
     if (size > limit.max) throw limitError(path, limit);
     // A pipe or a device reports no size, so the bytes are counted as well.
     const chunks: Buffer[] = [];
-    for (let total = 0; total <= limit.max; ) {
+    for (let total = 0; total <= limit.max;) {
       const chunk = Buffer.allocUnsafe(Math.max(size - total, chunkBytes));
       const count = readSync(descriptor, chunk);
       if (count === 0) return (chunks.length === 1 ? chunks[0] : undefined) ?? Buffer.concat(chunks);

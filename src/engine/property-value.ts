@@ -27,14 +27,7 @@ export const unknown = new UnknownValue();
 
 /** Any property value. Assets and resource references stay in their wire format. */
 export type PropertyValue =
-  | null
-  | boolean
-  | number
-  | string
-  | SecretValue
-  | UnknownValue
-  | readonly PropertyValue[]
-  | PropertyMap;
+  null | boolean | number | string | SecretValue | UnknownValue | readonly PropertyValue[] | PropertyMap;
 
 export interface PropertyMap {
   readonly [name: string]: PropertyValue;

@@ -46,7 +46,7 @@ export function openReadable(path: string, name: string = path): ReadableFile {
 
 /** Fills `target[start, end)` from a position in the file. Returns false if the file ends first. */
 export function readFully(descriptor: number, target: Buffer, position: number, start: number, end: number): boolean {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const count = readSync(descriptor, target, at, end - at, position + at - start);
     if (count === 0) return false;
     at += count;
@@ -55,7 +55,7 @@ export function readFully(descriptor: number, target: Buffer, position: number, 
 }
 
 export function writeFully(descriptor: number, bytes: Buffer, position: number): void {
-  for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
+  for (let at = 0; at < bytes.length;) at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
 }
 
 /** Appends to a file in large writes. */
@@ -74,7 +74,7 @@ export class Appender {
   }
 
   append(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const count = bytes.copy(this.buffer, this.buffered, at);
       at += count;
       this.buffered += count;

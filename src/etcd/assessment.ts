@@ -224,11 +224,7 @@ export interface EtcdEvidence {
 
 /** Why the state of the cluster could not be determined. */
 export type EtcdUnknownReason =
-  | "nothing-seen"
-  | "votes-not-countable"
-  | "no-recorded-revision"
-  | "revision-went-back"
-  | "too-few-declared-members";
+  "nothing-seen" | "votes-not-countable" | "no-recorded-revision" | "revision-went-back" | "too-few-declared-members";
 
 export type EtcdClusterState = {
   /** A one-sentence summary for the operator. */

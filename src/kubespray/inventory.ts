@@ -14,13 +14,7 @@ export interface SourcePosition {
  * (`__ansible_vault`, `__ansible_unsafe`), so that it passes through unchanged.
  */
 export type InventoryValue =
-  | string
-  | number
-  | bigint
-  | boolean
-  | null
-  | readonly InventoryValue[]
-  | { readonly [key: string]: InventoryValue };
+  string | number | bigint | boolean | null | readonly InventoryValue[] | { readonly [key: string]: InventoryValue };
 
 /** One variable of a host or a group. */
 export interface InventoryVariable {

@@ -3,8 +3,7 @@
 
 /** The upstream repository and file of a behaviour, or the reason why it has none. */
 export type Upstream =
-  | { readonly repository: string; readonly file: string }
-  | { readonly ours: "wiring" | "practice" };
+  { readonly repository: string; readonly file: string } | { readonly ours: "wiring" | "practice" };
 
 const director = (file: string): Upstream => ({
   repository: "cloudfoundry/bosh",

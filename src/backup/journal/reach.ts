@@ -62,7 +62,7 @@ async function readRun(
   for (let sequence = Math.max(lowestSequence, last.chain.firstSequence); first === undefined; sequence += 1)
     first = sequence >= last.sequence ? last : await readHeader(store, sequence);
   const spans: TimeRange[] = [last.span];
-  for (let sequence = last.span.firstSequence - 1; sequence >= first.sequence; ) {
+  for (let sequence = last.span.firstSequence - 1; sequence >= first.sequence;) {
     const span = (await readHeader(store, sequence))?.span;
     if (span !== undefined) spans.unshift(span);
     sequence = (span?.firstSequence ?? sequence) - 1;

@@ -134,7 +134,7 @@ export async function openSegment({ header, body }: StoredSegment, identities: r
   if (plain === undefined) throw damagedFileError(key, "it is too large");
   const entries: JournalEntry[] = [];
   let revision = header.afterRevision;
-  for (let start = 0; start < plain.length; ) {
+  for (let start = 0; start < plain.length;) {
     const end = plain.indexOf("\n", start);
     const line = end < 0 ? undefined : lineSchema.safeParse(parsedJson(plain.subarray(start, end).toString())).data;
     if (line === undefined) throw damagedFileError(key, `write ${entries.length + 1} is invalid`);

@@ -113,7 +113,7 @@ async function* fixedChunks(source: Chunks, size: number) {
   let used = 0;
   let index = 0;
   for await (const data of source) {
-    for (let offset = 0; offset < data.length; ) {
+    for (let offset = 0; offset < data.length;) {
       if (used === size) {
         yield { chunk: buffer, nonce: chunkNonce(index++, false), index };
         used = 0;

@@ -34,9 +34,7 @@ import {
 } from "./members";
 
 export type DiscoveredEtcd =
-  | { readonly kind: "none" }
-  | Unclear
-  | { readonly kind: "seen"; readonly etcd: EtcdDeclarationInput };
+  { readonly kind: "none" } | Unclear | { readonly kind: "seen"; readonly etcd: EtcdDeclarationInput };
 
 /** Derives the etcd declaration from the flags of its static pods. Returns undefined if any node lacks those flags. */
 export function etcdOfPods(

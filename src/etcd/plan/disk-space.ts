@@ -103,8 +103,7 @@ export function snapshotSpaceBlocker(planning: Planning, node: string): EtcdBloc
 
 /** The node on which to save a snapshot, or a blocker if there is none. */
 export type SnapshotSource =
-  | { readonly kind: "found"; readonly node: string }
-  | { readonly kind: "blocked"; readonly blocker: EtcdBlocker };
+  { readonly kind: "found"; readonly node: string } | { readonly kind: "blocked"; readonly blocker: EtcdBlocker };
 
 /** Returns the first of these voters that has space for a snapshot. */
 export function snapshotSource(planning: Planning, sources: readonly AssessedMember[]): SnapshotSource {

@@ -34,7 +34,7 @@ export function sender(api: ApiClient, clock: Clock, isCancelled: () => boolean)
   let lost: Response | undefined;
   return async (request, isTemporary = () => false) => {
     if (lost !== undefined) return lost;
-    for (let pauseMs = 0; ; ) {
+    for (let pauseMs = 0; ;) {
       const startedAtMs = clock.nowMs();
       const response = await sendOnce(api, request);
       const { status, message } = response;

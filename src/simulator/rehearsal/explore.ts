@@ -89,7 +89,7 @@ function rehearseScenario(
 /** Shrinks a failing run: removes faults, nodes and the `repairSeveral` setting one at a time, as long as the run still fails. */
 async function shrink(run: ExploredRun, limits: Limits): Promise<ExploredRun> {
   let smallest = run;
-  for (let isSmaller = true; isSmaller; ) {
+  for (let isSmaller = true; isSmaller;) {
     isSmaller = false;
     for (const scenario of smallerThan(smallest.scenario)) {
       const rehearsal = await rehearseScenario(scenario, smallest.kinds, { ...limits, casesMax: limits.casesMax * 25 });

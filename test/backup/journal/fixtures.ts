@@ -73,7 +73,7 @@ export class MemoryEtcd {
     async function* watch(fromRevision: number): AsyncGenerator<WatchUpdate> {
       if (fromRevision < etcd.compactedRevision)
         return yield { kind: "compacted", compactedRevision: etcd.compactedRevision };
-      for (let next = fromRevision; !isClosed; ) {
+      for (let next = fromRevision; !isClosed;) {
         const events = etcd.history.filter(({ revision }) => revision >= next);
         next = Math.max(next, etcd.revision + 1);
         if (events.length > 0) yield { kind: "events", events };

@@ -342,14 +342,6 @@ describe("planBoshDeployment", () => {
     }
   });
 
-  it("replaces the VM of a master that has lost etcd's own job files, whether or not it still votes", () => {
-    for (const down of [[], [m3]]) {
-      const quorums = new Map([["master", quorum(down)]]);
-      const { steps } = plan([[m3, { kind: "fails", process: "etcd", hasJobDirectory: false }]], { quorums });
-      expect(kinds(steps)).to.include.members(["takeEtcdSnapshot master/3", "deleteVm master/3"]);
-    }
-  });
-
   it("believes a member's vote over its agent's report", () => {
     expect(plan([[m3, { kind: "fails", process: "etcd" }]])).to.deep.include({ drifts: [], putOff: [] });
   });

@@ -17,7 +17,7 @@ function countRequests(sent: Buffer): number {
   let count = sent.includes("connect\n") ? 1 : 0;
   const start = sent.indexOf(preface);
   if (start < 0) return count;
-  for (let at = start + preface.length; at + frameHeaderBytes <= sent.length; ) {
+  for (let at = start + preface.length; at + frameHeaderBytes <= sent.length;) {
     if (sent[at + 3] === headersFrame) count += 1;
     at += frameHeaderBytes + sent.readUIntBE(at, 3);
   }

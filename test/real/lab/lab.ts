@@ -4,9 +4,9 @@ import type { Context } from "mocha";
 import { skip } from "../../skip";
 import type { LabSkipped } from "./requirements";
 
-export { Authority, type Certificate, type CertificateRequest } from "./certificates";
+export { Authority, type CertificateRequest } from "./certificates";
 export type { EtcdLab, EtcdVersion } from "./etcd-lab";
-export type { LabHost, SshOptions } from "./host";
+export type { LabHost } from "./host";
 export { type KubeadmLab, type LifelikeLab, openKubeadmLab } from "./kubeadm-lab";
 export { openPksLab, type PksLab } from "./pks-lab";
 export type { LabSkipped } from "./requirements";

@@ -60,7 +60,7 @@ describe("a restore of three kubeadm nodes with a replaced CA", function () {
     await lab.kubectl("create secret generic later");
     await runWithNewCas();
     const killedAt = new Set<string>();
-    for (let retries = 0; ; ) {
+    for (let retries = 0; ;) {
       const running = cluster.start(...words);
       running.child.stdout?.on("data", () => {
         const kind = startedKinds(running.output()).find((started) => !killedAt.has(started));

@@ -30,7 +30,7 @@ async function* partsOf(source: AsyncIterable<Buffer>): AsyncGenerator<Part, voi
   let current: Buffer = Buffer.allocUnsafe(partBytes);
   let used = 0;
   for await (const chunk of source) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       if (used === partBytes) {
         yield { data: current, isLast: false };
         buffers.push(current);

@@ -57,7 +57,7 @@ async function listPages(bucket: Bucket, prefix: string, hasVersions: boolean): 
   const first = hasVersions ? { prefix, versions: "" } : { prefix };
   const versions: Version[] = [];
   const asked = new Set<string>();
-  for (let query = queryOf(first); !asked.has(query); ) {
+  for (let query = queryOf(first); !asked.has(query);) {
     asked.add(query);
     const xml = await bucket.retrying(async () => text(await bucket.send({ method: "GET", objectName: "", query })));
     versions.push(...parsePage(xml));

@@ -10,7 +10,7 @@ export function diffLines(observed: string, desired: string): readonly PropertyC
   const live = observed.split("\n");
   const wanted = desired.split("\n");
   const changes: PropertyChange[] = [];
-  for (let from = 0, to = 0; from < live.length || to < wanted.length; ) {
+  for (let from = 0, to = 0; from < live.length || to < wanted.length;) {
     const [removed, added] = distanceToCommonLine(live, from, wanted, to);
     for (let at = 0; at < Math.max(removed, added); at += 1)
       changes.push({
@@ -33,7 +33,7 @@ export interface Piece {
 /** Splits two lists of lines or words into the parts that they share, and the parts in between. */
 export function alignPieces(live: readonly string[], declared: readonly string[]): readonly Piece[] {
   const pieces: Piece[] = [];
-  for (let from = 0, to = 0; from < live.length || to < declared.length; ) {
+  for (let from = 0, to = 0; from < live.length || to < declared.length;) {
     const distance = distanceToCommonLine(live, from, declared, to);
     const [removed, added] = distance[0] + distance[1] === 0 ? [1, 1] : distance;
     pieces.push({ live: live.slice(from, from + removed).join(""), declared: declared.slice(to, to + added).join("") });
