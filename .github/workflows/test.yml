@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 24]
+        node: ["20.19", "26"]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -10,7 +10,7 @@ const Module = require("node:module");
 const { isMainThread } = require("node:worker_threads");
 
 /** The version in the lockfile, and the versions that test/real/clis/newest-sdk.test.ts installs. */
-const testedSdkVersions = ["3.248.0", "3.279.0"];
+const testedSdkVersions = ["3.248.0", "3.280.0"];
 module.exports = { testedSdkVersions };
 
 /**

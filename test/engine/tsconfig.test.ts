@@ -28,6 +28,7 @@ require(${JSON.stringify(path.join(sdk, "vendor/ts-node@7.0.1"))}).register({
   compiler: ${JSON.stringify(require.resolve("typescript"))}, transpileOnly: true, project, cacheDirectory: "ts-node",
   skipProject: !require("node:fs").existsSync(project),
   compilerOptions: { target: "ES2020", module: "nodenext", moduleResolution: "nodenext", sourceMap: "true",
+    ignoreDeprecations: "6.0",
     ...loadTypeScriptCompilerOptions(project) },
 });`;
 

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import type { Agent, ClientRequestArgs } from "node:http";
 import { connect, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
+import { networkMessage } from "../../core/network-message";
 import { softConcurrencyLimit } from "../soft-limit";
 import { logVerbose } from "../verbose-log";
 import { requestHttpTunnel } from "./http-proxy";
@@ -140,7 +141,7 @@ export function isCertificateCode(code: string): boolean {
 function proxyFailure(hop: Hop, error: NodeJS.ErrnoException, target?: Address): ProxyError {
   if (error instanceof ProxyError) return error;
   const name = describeHop(hop);
-  const { code = "", message } = error;
+  const [code, message] = [error.code ?? "", networkMessage(error)];
   const hint = `check ${hop.variable}, and that ${formatAddress(hop)} is running and can be reached from here`;
   if (isCertificateCode(code)) {
     const trust = "add the proxy's CA to BOSH_CA_CERT if a director's CA is set, otherwise to NODE_EXTRA_CA_CERTS";

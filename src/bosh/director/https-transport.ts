@@ -5,6 +5,7 @@ import { Agent, request as httpsRequest } from "node:https";
 import { createSecureContext, type TLSSocket } from "node:tls";
 import { type Address, ProxyError, type Route } from "../../adapters/proxy/route";
 import { isCertificateCode, useProxies } from "../../adapters/proxy/tunnel";
+import { networkMessage } from "../../core/network-message";
 import type { HttpRequest, HttpResult, HttpTransport, TransportFailure } from "../client/http";
 import { withRequestLog } from "./verbose-transport";
 
@@ -99,7 +100,7 @@ function exchange(
 
 function classifyFailure(error: NodeJS.ErrnoException, mayHaveArrived: boolean): TransportFailure {
   const code = error.code ?? "";
-  const base = { mayHaveArrived, code, message: error.message };
+  const base = { mayHaveArrived, code, message: networkMessage(error) };
   if (error instanceof ProxyError) return { kind: "proxy", ...base, level: error.level, hint: error.hint };
   if (code === "QUORATE_TIMEOUT" || code === "ETIMEDOUT") return { kind: "timeout", ...base };
   if (dnsCodes.has(code)) return { kind: "dns", ...base };

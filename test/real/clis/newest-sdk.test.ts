@@ -1,4 +1,4 @@
-// The packed package, installed with `--engine-strict` on this Node.js and on Node.js 24, where npm picks the newest SDK.
+// The packed package, installed with `--engine-strict` on the oldest and the newest supported Node.js.
 
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -8,14 +8,15 @@ import { expect } from "chai";
 import { skip } from "../../skip";
 
 const repository = path.resolve(__dirname, "../../..");
+const locked = require("@pulumi/pulumi/package.json").version;
 const cache = path.join(process.env.XDG_CACHE_HOME ?? path.join(os.homedir(), ".cache"), "quorate");
 
-/** Returns the directory of a Node.js 24 binary: the running one, or conda-forge's if micromamba can install it. */
-function findNode24(): string | undefined {
-  if (process.versions.node.startsWith("24.")) return path.dirname(process.execPath);
-  const prefix = path.join(cache, "node-24");
+/** Returns the directory of a Node.js binary of this version: the running one, or conda-forge's if micromamba can install it. */
+function findNode(version: string): string | undefined {
+  if (process.versions.node.startsWith(`${version}.`)) return path.dirname(process.execPath);
+  const prefix = path.join(cache, `node-${version}`);
   const isInstalled = () => fs.existsSync(path.join(prefix, "bin/node"));
-  if (!isInstalled()) spawnSync("micromamba", ["create", "-y", "-p", prefix, "-c", "conda-forge", "nodejs=24"]);
+  if (!isInstalled()) spawnSync("micromamba", ["create", "-y", "-p", prefix, "-c", "conda-forge", `nodejs=${version}`]);
   return isInstalled() ? path.join(prefix, "bin") : undefined;
 }
 
@@ -79,33 +80,27 @@ describe("the installed package", function () {
     const outputs = JSON.parse(quorate("stack", "output", "--json"));
     expect(outputs).to.deep.equal({ said: "passed", serialized: true, isDeferred: tested.includes(version) });
     quorate("preview", "--expect-no-changes");
+    quorate("demo");
     return version;
   }
 
-  it("runs on this Node.js with no engine warning", () => {
-    const version = installAndRun(path.dirname(process.execPath));
-    expect(version).to.equal(process.versions.node.startsWith("20.") ? "3.248.0" : newest);
+  function nodeOrSkip(context: Mocha.Context, version: string): string {
+    return findNode(version) ?? skip(context, `this is not Node.js ${version}, and micromamba could not install it`);
+  }
+
+  it("runs on Node.js 20.19 with the SDK of the lock file", function () {
+    expect(installAndRun(nodeOrSkip(this, "20.19"))).to.equal(locked);
   });
 
-  describe("on Node.js 24", () => {
-    let node24 = "";
-    before(function () {
-      node24 = findNode24() ?? "";
-      if (node24 !== "") return;
-      skip(this, "this is not Node.js 24, and micromamba could not install it");
-    });
+  it("runs on Node.js 26 with the newest SDK, and with every other version whose imports are deferred", function () {
+    const node = nodeOrSkip(this, "26");
+    expect(installAndRun(node)).to.equal(newest);
+    for (const version of tested.filter((other) => other !== newest && other !== locked))
+      expect(installAndRun(node, `@pulumi/pulumi@${version}`)).to.equal(version);
+  });
 
-    it("runs with the newest SDK, and with every other version whose imports are deferred", () => {
-      expect(installAndRun(node24)).to.equal(newest);
-      const locked = require("@pulumi/pulumi/package.json").version;
-      for (const version of tested.filter((other) => other !== newest && other !== locked)) {
-        expect(installAndRun(node24, `@pulumi/pulumi@${version}`)).to.equal(version);
-      }
-    });
-
-    it("runs with an SDK that is loaded unchanged", () => {
-      expect(tested).to.not.include("3.270.0");
-      expect(installAndRun(node24, "@pulumi/pulumi@3.270.0")).to.equal("3.270.0");
-    });
+  it("runs on Node.js 26 with an SDK that is loaded unchanged", function () {
+    expect(tested).to.not.include("3.270.0");
+    expect(installAndRun(nodeOrSkip(this, "26"), "@pulumi/pulumi@3.270.0")).to.equal("3.270.0");
   });
 });

@@ -2,6 +2,7 @@
 
 import { advice } from "../../../core/advice";
 import { hostUnreachableError, inputError, type RecoveryError } from "../../../core/errors";
+import { networkMessage } from "../../../core/network-message";
 import { oneLine } from "../../../core/printable";
 import { fullStoreAdvice } from "../full";
 
@@ -60,7 +61,7 @@ function hintFor({ status, s3Code }: S3Refusal): string {
 /** `action` is a verb phrase that the store's location can follow, such as "write backup.json to". */
 export function s3Error(location: string, action: string, cause: unknown): RecoveryError {
   const code = systemCodeOf(cause);
-  const reason = oneLine((cause as Error).message) || code;
+  const reason = networkMessage(cause as Error) || code;
   const message = `could not ${action} the backup store ${location}: ${reason}`;
   if (cause instanceof S3Refusal) {
     if (isFull(cause))
@@ -85,7 +86,7 @@ export function s3Error(location: string, action: string, cause: unknown): Recov
 /** `source` names the provider that failed, such as "the web identity". */
 export function credentialsError(bucket: string, source: string, cause: unknown): RecoveryError {
   const { name, message, $metadata } = cause as Error & { readonly $metadata?: { readonly httpStatusCode?: number } };
-  const text = `could not get credentials for the S3 bucket ${bucket} from ${source}: ${oneLine(message) || systemCodeOf(cause)}`;
+  const text = `could not get credentials for the S3 bucket ${bucket} from ${source}: ${networkMessage(cause as Error) || systemCodeOf(cause)}`;
   // Some providers keep only the text of a network error.
   const isDown =
     isNetworkFailure(cause) ||

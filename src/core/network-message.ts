@@ -1,0 +1,8 @@
+// Words a network error the same on every Node.js.
+
+import { oneLine } from "./printable";
+
+/** Leaves out Node's advice to run it with --use-system-ca, which has no effect where a setting names the CA. */
+export function networkMessage({ message }: Error): string {
+  return oneLine(message).replace(/;[^;]*--use-system-ca.*/, "");
+}
