@@ -21,7 +21,7 @@ export const serviceReportSchema = z.object({
     ),
   startedAtSeconds: seconds.optional(),
   restarts: z.number().int().optional().describe("The number of automatic restarts. Absent if there were none."),
-  lastWords: z.string().optional().describe("The last error that the service logged, if it restarted several times."),
+  lastWords: z.string().optional().describe("The last error that the service logged, if it has crashed."),
 });
 export type ServiceReport = z.infer<typeof serviceReportSchema>;
 

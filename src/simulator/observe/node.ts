@@ -177,7 +177,7 @@ function observeServices({ services }: SimulatedNode, declared?: NodeDeclaration
         detail: describeService(found),
         paused,
         ...boot,
-        ...(found.crashes?.restarts ? found.crashes : {}),
+        ...(found.crashes?.restarts === 0 ? { lastWords: found.crashes.lastWords } : found.crashes),
       };
       return startedByClockMs === undefined ? base : { ...base, startedAtSeconds: seconds(startedByClockMs) };
     });

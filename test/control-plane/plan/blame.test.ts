@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { mapPods } from "../../../src/control-plane/plan/changes/adopt";
 import { fileAt } from "../../../src/nodes/world/disk";
-import { advance } from "../../../src/simulator";
+import { advance, injectFault } from "../../../src/simulator";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
 import { reasonsOf, Site, writesOf } from "./changes/site";
 
@@ -147,6 +147,53 @@ describe("the blame for a failure", function () {
     const missing = "Failed to enforce Kube Reserved Cgroup Limits on /kubelet.slice";
     writeBroken(site, "kubelet", kubeletConfiguration, `${enforced}kubeReservedCgroup: /kubelet.slice\n`, missing);
     await site.settles();
+  });
+
+  const missingCgroup = 'Failed to enforce Kube Reserved Cgroup Limits on "/kubelet.slice"';
+  for (const restarts of [0, 1, 3])
+    it(`falls on a missing cgroup, and spares the reservation, after ${restarts} restarts`, async () => {
+      const site = await Site.withFiles(1);
+      const working = `${textOf(site, kubeletConfiguration)}kubeReserved: {cpu: 100m}\n`;
+      writeBroken(
+        site,
+        "kubelet",
+        kubeletConfiguration,
+        `${working}kubeReservedCgroup: /kubelet.slice\n`,
+        missingCgroup,
+      );
+      site.world = structuredClone(site.world);
+      site.world.nodes[node].services.kubelet.crashes.restarts = restarts;
+      expect(site.preview().differences.map(({ kind }) => kind)).to.deep.equal(["fault"]);
+      expect((await site.up()).failures).to.deep.equal([]);
+      expect(textOf(site, kubeletConfiguration)).to.equal(working);
+    });
+
+  it("spares a setting that was corrected by hand, before the crash loop loads it", async () => {
+    const site = await Site.withFiles(1);
+    const declared = textOf(site, kubeletConfiguration);
+    const error = "invalid configuration: podPidsLimit must not be negative";
+    writeBroken(site, "kubelet", kubeletConfiguration, `${declared}podPidsLimit: -5\n`, error);
+    const text = `${declared}podPidsLimit: 4096\n`;
+    site.world = injectFault(advance(site.world, 2), { kind: "file-written", node, path: kubeletConfiguration, text });
+    expect(site.world.nodes[node].services.kubelet.state).to.equal("starting");
+    await site.up();
+    expect(textOf(site, kubeletConfiguration)).to.equal(text);
+  });
+
+  it("spares a setting that was corrected by hand, once the crash loop has loaded it", async () => {
+    const site = await Site.withFiles(1);
+    const declared = textOf(site, kubeletConfiguration);
+    const error = "invalid configuration: podPidsLimit must not be negative";
+    writeBroken(site, "kubelet", kubeletConfiguration, `${declared}podPidsLimit: -5\n`, error);
+    const { crashes } = site.world.nodes[node].services.kubelet;
+    const corrected = `${declared}podPidsLimit: 4096\n`;
+    site.world = injectFault(site.world, { kind: "file-written", node, path: kubeletConfiguration, text: corrected });
+    site.world = structuredClone(advance(site.world, 12));
+    // systemd keeps the restart count and the last error after an automatic restart.
+    expect(site.world.nodes[node].services.kubelet.state).to.equal("running");
+    site.world.nodes[node].services.kubelet.crashes = crashes;
+    await site.up();
+    expect(textOf(site, kubeletConfiguration)).to.equal(corrected);
   });
 
   it("falls on the one changed setting that an error of its kind is about", async () => {

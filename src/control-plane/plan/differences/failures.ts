@@ -40,6 +40,8 @@ export interface Failures {
 const unreadySeconds = 20;
 /** systemd starts the kubelet again within this time. */
 const retrySeconds = 15;
+/** containerd's unit waits 5 s, and times are rounded to seconds. */
+const shortestRetrySeconds = 4;
 
 /** The causes that lie in a component's settings, but may not name the setting. */
 const ofSettings =
@@ -139,8 +141,22 @@ function lastErrorOf(at: FileNode, name: string): string {
   // A service that was stopped has logged no error.
   const hasFailed = isPod(at, name)
     ? !isOutdated
-    : state === "failed" || observedService(at.node, name)?.restarts !== undefined;
+    : ["failed", "starting"].includes(state) || observedService(at.node, name)?.restarts !== undefined;
   return hasFailed && !isAboutOthers(problem) ? problem : "";
+}
+
+/** Checks for a file that was changed after its service's last failed start. Someone may have corrected it since that error. */
+export function isNewerThanError({ at, readers, changedAtSeconds = 0 }: Difference): boolean {
+  const lastFailedStart = (name: string): number | undefined => {
+    const { restarts, startedAtSeconds } = observedService(at.node, name) ?? {};
+    if (isPod(at, name) || !["failed", "starting"].includes(statusOf(at, name).state)) return undefined;
+    if (startedAtSeconds === undefined)
+      return valueIn(at.node.clues?.units)?.find((unit) => unit.name === name)?.startedAtSeconds;
+    // The running process has not failed. The one before it started a retry earlier, but not before the crash loop began.
+    return restarts && startedAtSeconds - Math.min(retrySeconds, restarts * shortestRetrySeconds);
+  };
+  const changedAt = Math.floor(changedAtSeconds);
+  return changedAt <= at.nowSeconds && readers.some((name) => changedAt > (lastFailedStart(name) ?? Infinity));
 }
 
 function isIdle(at: FileNode, name: string): boolean {

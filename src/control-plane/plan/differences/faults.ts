@@ -19,7 +19,7 @@ import { containersIn } from "../../../nodes/pod";
 import { manifestPod } from "../changes/live-pod";
 import { type FileNode, isPod, podRunners, runsPods, statusOf } from "../files/components";
 import { type Difference, pendingWrite } from "./difference";
-import { type Failures, findFailures } from "./failures";
+import { type Failures, findFailures, isNewerThanError } from "./failures";
 import { isFatal } from "./fatal";
 import { names, namesMount, singlesOut, subjectOf, withoutNamedItems } from "./naming";
 import { type Stake, settingName } from "./stakes";
@@ -66,7 +66,9 @@ export function findFaults(
   const faults = new Map<Difference, Fault>();
   const open = differences.filter((difference) => !isBeingLoaded(difference));
   const isNamedIn: IsNamed = (text, change, difference) =>
-    stakeOf(change, difference) === "none" ? names(text, change) : singlesOut(text, change, difference, differences);
+    stakeOf(change, difference) === "none"
+      ? names(text, change)
+      : !isNewerThanError(difference) && singlesOut(text, change, difference, differences);
   for (const difference of open) {
     const isUntried = runsDeclaredPod(difference) && !arriving.includes(difference);
     const fault = isUntried ? whole : findOwnFault(difference, failures, isNamedIn);
@@ -82,7 +84,7 @@ export function findFaults(
       const blamed = onlySuspect(difference, failures).filter((change) => stakeOf(change, difference) === "unseen");
       // The failure may have another cause, and a repair is not taken back. So there is no guessing.
       if (isOrdinary) faults.set(difference, whole);
-      else if (blamed.length > 0)
+      else if (blamed.length > 0 && !isNewerThanError(difference))
         faults.set(difference, {
           isFaulty: (change) => blamed.some(({ path }) => path === change.path),
           pruned: (change) => withoutNamedItems(failures.errors.get(component) ?? "", change),
