@@ -5,7 +5,7 @@ const fs = require("node:fs");
 const path = require("node:path");
 
 const compiler = [
-  ...["--declaration", "--emitDeclarationOnly", "--strict", "--skipLibCheck"],
+  ...["--ignoreConfig", "--declaration", "--emitDeclarationOnly", "--strict", "--skipLibCheck"],
   ...["--module", "nodenext", "--target", "es2022", "--lib", "es2023", "--types", "node"],
 ];
 

@@ -36,9 +36,10 @@ function typeIn(file: string): unknown {
 function refuseTypeScriptModules(directory: string, entryPoint: string): void {
   const main = join(directory, entryPoint);
   const isTypeScript = main.endsWith(".ts") || existsSync(join(main, "index.ts"));
-  if (!isTypeScript || "typescript" in process.features || moduleTypeOf(directory) !== "module") return;
+  const runsTypeScript = Boolean(Reflect.get(process.features, "typescript"));
+  if (!isTypeScript || runsTypeScript || moduleTypeOf(directory) !== "module") return;
   throw cliOnlyError(
-    `the program in ${directory} uses TypeScript with ES modules ("type": "module" in package.json), which needs Node.js 22.18 or later`,
+    `the program in ${directory} uses TypeScript with ES modules ("type": "module" in package.json), which needs Node.js 22.18 or later, or a package.json without "type"`,
     { hint: 'remove "type" from package.json, or upgrade Node.js' },
   );
 }

@@ -7,6 +7,7 @@ import { type Document, isMap, isScalar } from "yaml";
 import type { Captured } from "../control-plane/capture/pods";
 import { advice, quorate } from "../core/advice";
 import { inputError } from "../core/errors";
+import { filesBelow } from "../core/files-below";
 import { isJsonObject, type JsonObject, mapValues, objectAt, textAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import { renderUserDocument } from "../core/user-yaml";
@@ -237,10 +238,7 @@ function markNodes(document: Document, marks: Readonly<Record<string, string>>):
 }
 
 function manifestsIn(folder: string): readonly string[] {
-  if (!fs.existsSync(folder)) return [];
-  return fs
-    .readdirSync(folder, { recursive: true, encoding: "utf8" })
+  return filesBelow(folder)
     .filter((name) => /\.ya?ml$/.test(name))
-    .sort()
     .map((name) => path.join(folder, name));
 }

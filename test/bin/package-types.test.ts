@@ -48,7 +48,10 @@ describe("the types of the package", function () {
 
   for (const [kind, words] of [
     ["Node.js module resolution", ["--module", "nodenext"]],
-    ["legacy module resolution", ["--module", "commonjs", "--moduleResolution", "node10", "--skipLibCheck"]],
+    [
+      "legacy module resolution",
+      ["--module", "commonjs", "--moduleResolution", "node10", "--ignoreDeprecations", "6.0", "--skipLibCheck"],
+    ],
   ] as const) {
     it(`accept a valid program and reject misspelled or missing keys, with ${kind}`, () => {
       const compiler = [require.resolve("typescript/bin/tsc"), "--noEmit", "--strict", "--target", "es2022", ...words];

@@ -301,7 +301,7 @@ describe("runDeployment", function () {
   });
 
   it("rejects a TypeScript program with ES modules if Node.js cannot run it", async function () {
-    if ("typescript" in process.features) skip(this, "this Node.js version can run TypeScript");
+    if (process.features.typescript) skip(this, "this Node.js version can run TypeScript");
     start(`new Thing("a", { spec: 1 });`);
     writeFileSync(join(demo.root, "package.json"), '{"name":"demo","private":true,"type":"module"}');
     const refusal = await demo.run("preview").then(

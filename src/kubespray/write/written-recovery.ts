@@ -1,8 +1,9 @@
 // Compares a recovery directory with the files that quorate would write now, to find missing, edited or invalid files.
 
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { filesBelow } from "../../core/files-below";
 import { checkWrittenInventory } from "../prove/recovery";
 import type { LoadedRecoveryOptions } from "../read/recovery-options";
 import type { RecoveryResult, RenderedFile } from "../recovery";
@@ -55,7 +56,7 @@ export function diffWrittenRecovery(order: LoadedRecoveryOptions, result: Recove
 function diffSiblings({ folder, site }: LoadedRecoveryOptions): Unproven {
   const unproven: Record<string, string> = {};
   for (const { from, to: sibling } of site.copies ?? []) {
-    const original = listFiles(from);
+    const original = filesBelow(from);
     for (const name of original) {
       const path = `${sibling}/${name}`;
       const copy = join(folder, path);
@@ -64,15 +65,8 @@ function diffSiblings({ folder, site }: LoadedRecoveryOptions): Unproven {
         unproven[path] = "differs from the file next to the original inventory";
     }
     if (sibling === "credentials") continue;
-    for (const name of listFiles(join(folder, sibling)).filter((entry) => !original.includes(entry)))
+    for (const name of filesBelow(join(folder, sibling)).filter((entry) => !original.includes(entry)))
       unproven[`${sibling}/${name}`] = "does not exist next to the original inventory";
   }
   return unproven;
-}
-
-function listFiles(directory: string): readonly string[] {
-  if (!existsSync(directory)) return [];
-  return readdirSync(directory, { recursive: true, encoding: "utf8" })
-    .filter((name) => statSync(join(directory, name)).isFile())
-    .sort();
 }

@@ -1,9 +1,10 @@
 // Reads a project's file tree from its directory.
 
 import * as fs from "node:fs";
-import { join, relative } from "node:path";
+import { basename, join } from "node:path";
 import { editDistance } from "../../../core/edit-distance";
 import { inputError } from "../../../core/errors";
+import { filesBelow } from "../../../core/files-below";
 import { mapValues } from "../../../core/json";
 import { plainMessages } from "../../../core/mistake";
 import { encodingOf, readUserBytes, readUserText } from "../../../core/user-file";
@@ -118,15 +119,13 @@ export function findUnusedParts(folder: string, { index }: FileTree, nodes: read
       Object.keys({ ...index.common, ...own }).flatMap((path) => [contentName(path), contentName(path, node)]),
     ),
   );
-  const unlisted = fs
-    .readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && !editorFile.test(entry.name))
-    .map(({ parentPath, name }) => relative(folder, join(parentPath, name)))
-    .filter((name) => /^(common|nodes)\//.test(name) && !listed.has(name));
+  const unlisted = filesBelow(folder).filter(
+    (name) => /^(common|nodes)\//.test(name) && !editorFile.test(basename(name)) && !listed.has(name),
+  );
   return [
     ...unknown.map(
       (name) => `${join(folder, indexName)}: ${name} is not a declared node: correct the name, or remove it`,
     ),
-    ...unlisted.sort().map((name) => `${join(folder, name)} is not used: add its entry to ${indexName}, or remove it`),
+    ...unlisted.map((name) => `${join(folder, name)} is not used: add its entry to ${indexName}, or remove it`),
   ];
 }
