@@ -43,11 +43,15 @@ export function stoppedAtLimit(file: string, seconds: number): FileResult {
   return { file, seconds, tests: [{ file, title: "", state: "skipped", details: [reason] }], unselected: 0 };
 }
 
-/** The core is the same on every commit. Its lab needs no Kubernetes build. */
+/** The core is the same on every commit. By default, its lab needs no Kubernetes build. */
 export function coreSettings({ only }: CoreEntry): Required<Pick<MochaRun, "variables" | "options">> {
   return {
     options: only === undefined ? [] : ["--grep", only.source],
-    variables: { QUORATE_TEST_SEED: fixedSeed, QUORATE_TEST_ALL: "1", QUORATE_TEST_KUBERNETES: "1.33" },
+    variables: {
+      QUORATE_TEST_SEED: fixedSeed,
+      QUORATE_TEST_ALL: "1",
+      QUORATE_TEST_KUBERNETES: process.env.QUORATE_TEST_KUBERNETES ?? "1.33",
+    },
   };
 }
 
