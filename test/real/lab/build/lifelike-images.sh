@@ -21,7 +21,14 @@ tree() {
   local root=$scratch/$1 file libraries
   shift
   mapfile -t libraries < <(ldd "$@" | grep -oP '\s\K/\S+' | sort -u)
-  for file in "$@" "${libraries[@]}"; do install -D "$file" "$root$file"; done
+  for file in "$@"; do install -D "$file" "$root$file"; done
+  # An image has no loader cache, so a library from elsewhere, such as a newer compiler's, must be in a default directory.
+  for file in "${libraries[@]}"; do
+    case $file in
+      /lib* | /usr/lib*) install -D "$file" "$root$file" ;;
+      *) install -D -t "$root/usr/lib" "$file" ;;
+    esac
+  done
   mkdir -p "$root"/{etc,run}
   echo root:x:0:0::/: >"$root/etc/passwd"
   echo root:x:0: >"$root/etc/group"
