@@ -232,17 +232,19 @@ describe("the drill of broken static pods", function () {
     expect(values[1]).to.equal(0);
   });
 
-  it("restarts only the kubelet when it ignores the repaired manifest", async () => {
-    const result = await playDrill(
-      openOne("broken-static-pods", [
-        ["  - at: 10m\n", "  - {at: 30s, fault: {kind: kubelet-ignores, node: cp-0, what: starts}}\n  - at: 10m\n"],
-      ]),
-    );
-    const actions = actionsOf(result).slice(0, 2);
-    expect(actions[1]).to.match(/kubelet.*cp-0/);
-    expectWording(actions);
-    expect(result.isRecovered).to.equal(true);
-  });
+  const [write, restart] = ["Write the manifest of kube-scheduler on cp-0", "Restart kubelet on cp-0"];
+  for (const [what, at, expected] of [
+    ["the repaired manifest", "2m", [write, restart]],
+    ["the broken manifest, which has no error until it is tried", "30s", [restart, write]],
+  ] as const)
+    it(`restarts only the kubelet when it ignores ${what}`, async () => {
+      const fault = `  - {at: ${at}, fault: {kind: kubelet-ignores, node: cp-0, what: starts}}\n`;
+      const result = await playDrill(openOne("broken-static-pods", [["  - at: 10m\n", `${fault}  - at: 10m\n`]]));
+      const actions = actionsOf(result).slice(0, 2);
+      expect(actions).to.deep.equal(expected);
+      expectWording(actions);
+      expect(result.isRecovered).to.equal(true);
+    });
 
   it("can be run interactively: a kubelet restart does not help, but the planned step does", async () => {
     const session = openOne("broken-static-pods", [], false);
