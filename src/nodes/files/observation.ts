@@ -52,6 +52,7 @@ const readerSchema = z.object({
   service: z.string(),
   version: z.string().optional().describe("Of the installed program. Absent if unknown."),
   startedAtSeconds: seconds.optional().describe("Absent unless the service is running."),
+  lastStartAtSeconds: seconds.optional().describe("When the program of a service that is not running last started."),
   needsDaemonReload: z.boolean().optional(),
 });
 

@@ -201,6 +201,7 @@ function describeReader(
   const reload = read("NeedDaemonReload");
   if (reload === undefined) throw new Error(`systemctl did not report on ${service}`);
   const isRunning = Number(read("MainPID")) > 0;
+  const start = parseTimestamp(read("ExecMainStartTimestamp") ?? "");
   return {
     service,
     ...knownFields({
@@ -208,7 +209,8 @@ function describeReader(
         valuesOf(shown, "version").map(([line]) => decodeText(line)),
         hasLostUnit,
       ),
-      startedAtSeconds: isRunning ? parseTimestamp(read("ExecMainStartTimestamp") ?? "") : undefined,
+      startedAtSeconds: isRunning ? start : undefined,
+      lastStartAtSeconds: isRunning ? undefined : start,
     }),
     needsDaemonReload: reload === "yes",
   };

@@ -4,7 +4,6 @@ import { isKubelet } from "../../nodes/declaration";
 import type { NodeDiagnostics } from "../../nodes/diagnostics";
 import { containersIn } from "../../nodes/pod";
 import { readablePod } from "../../nodes/world/manifest-files";
-import { retryMs } from "../../nodes/world/services";
 import { nodeOf, nodeTimeMs, type SimulatedNode, type SimulatedService, type World } from "../world";
 
 type Unit = NonNullable<NodeDiagnostics["units"]>[number];
@@ -36,10 +35,6 @@ export function readUnits(world: World, name: string): Unit[] {
       ...(service.startedByClockMs !== undefined && {
         upSeconds: Math.floor((nowMs - service.startedByClockMs) / 1000),
       }),
-      ...(service.crashes !== undefined &&
-        service.retryAtMs !== undefined && {
-          startedAtSeconds: Math.floor((nowMs - (world.timeMs - service.retryAtMs + retryMs)) / 1000),
-        }),
       isMasked: service.isPaused,
       ...(!service.isEnabled && { isDisabled: true }),
       lines: errorLines(node, name, unit, service).map((text) => ({ atSeconds, text })),

@@ -8,8 +8,9 @@ import { isPattern, matchesPattern } from "../../nodes/files/patterns";
 import { withoutUnitSuffix } from "../../nodes/files/readers";
 import type { FileRecord } from "../../nodes/files/record";
 import { diskOf, fileAt } from "../../nodes/world/disk";
+import { retryMs } from "../../nodes/world/services";
 import { memberOn } from "../etcd-on-nodes";
-import { nodeOf, type World } from "../world";
+import { nodeOf, nodeTimeMs, type World } from "../world";
 import { seconds } from "./containers";
 
 export function observeFiles(world: World, name: string, declared: DeclaredFiles): FilesObservation {
@@ -37,11 +38,20 @@ function observeReader(world: World, name: string, service: string): FilesObserv
   const unit = withoutUnitSuffix(service);
   const { version, reads = {} } = readers[unit] ?? {};
   const isDown = unit === memberUnit && memberOn(world, name)?.isRunning === false;
-  const startedMs = isDown ? undefined : (services[unit] ?? services[`${unit}.service`])?.startedByClockMs;
+  const { startedByClockMs, crashes, retryAtMs } = services[unit] ?? services[`${unit}.service`] ?? {};
+  const startedMs = isDown ? undefined : startedByClockMs;
+  const lastStartAtSeconds =
+    crashes && retryAtMs !== undefined
+      ? seconds(nodeTimeMs(world, name) - world.timeMs + retryAtMs - retryMs)
+      : undefined;
   const isRead = (path: string) => Object.keys(reads).some((pattern) => matchesPattern(pattern, path));
   return {
     service,
-    ...knownFields({ version, startedAtSeconds: startedMs === undefined ? undefined : seconds(startedMs) }),
+    ...knownFields({
+      version,
+      startedAtSeconds: startedMs === undefined ? undefined : seconds(startedMs),
+      lastStartAtSeconds,
+    }),
     needsDaemonReload: Object.keys(staleUnits).some(isRead),
   };
 }

@@ -50,7 +50,7 @@ describe("the files of a real node", function () {
     expect(JSON.stringify(found)).not.to.include("PRIVATE KEY");
   });
 
-  it("are read again after an edit, a new drop-in, a reload, a restart and a stop", async () => {
+  it("are read again after an edit, a new drop-in, a reload, a restart, a failed start and a stop", async () => {
     const check = new ReuseCheck(connect(found), host.name);
     const readerAfter = async (command: string) => {
       await check.expectNoticed("files", () => host.run(command));
@@ -63,6 +63,11 @@ describe("the files of a real node", function () {
     expect(await readerAfter("echo >>/etc/systemd/system/etcd.service")).to.include({ needsDaemonReload: true });
     expect(await readerAfter("systemctl daemon-reload")).to.include({ needsDaemonReload: false, startedAtSeconds });
     expect((await readerAfter("systemctl restart etcd")).startedAtSeconds).to.be.above(startedAtSeconds);
+    const failing = `printf '[Service]\\nExecStart=\\nExecStart=/bin/false\\nRestartSec=1h\\n' >${dropIns}/90-site.conf`;
+    const failed = await readerAfter(`${failing}; systemctl daemon-reload; timeout 10 systemctl restart etcd || true`);
+    expect(failed.lastStartAtSeconds).to.be.above(startedAtSeconds);
+    expect(failed).not.to.have.property("startedAtSeconds");
+    await host.run(`rm ${dropIns}/90-site.conf; systemctl daemon-reload; systemctl restart etcd`);
     const gone = await readerAfter("systemctl stop etcd; rm /etc/systemd/system/etcd.service; systemctl daemon-reload");
     expect(gone).to.include({ version }).and.not.to.have.property("startedAtSeconds");
   });

@@ -9,7 +9,7 @@ import { withCurrentLogs } from "../../../causes/obstacles";
 import { type Finding, fault } from "../../../core/finding";
 import { answered } from "../../../etcd/observation";
 import { componentOfService } from "../../../nodes/declaration";
-import { observedService, readerStart, withoutUnitSuffix } from "../../../nodes/files/readers";
+import { observedService, observedUnit, readerStart, withoutUnitSuffix } from "../../../nodes/files/readers";
 import { containersOf, type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
@@ -150,8 +150,7 @@ export function isNewerThanError({ at, readers, changedAtSeconds = 0 }: Differen
   const lastFailedStart = (name: string): number | undefined => {
     const { restarts, startedAtSeconds } = observedService(at.node, name) ?? {};
     if (isPod(at, name) || !["failed", "starting"].includes(statusOf(at, name).state)) return undefined;
-    if (startedAtSeconds === undefined)
-      return valueIn(at.node.clues?.units)?.find((unit) => unit.name === name)?.startedAtSeconds;
+    if (startedAtSeconds === undefined) return observedUnit(at.node, name)?.lastStartAtSeconds;
     // The running process has not failed. The one before it started a retry earlier, but not before the crash loop began.
     return restarts && startedAtSeconds - Math.min(retrySeconds, restarts * shortestRetrySeconds);
   };
