@@ -42,7 +42,7 @@ export class ResourceContexts {
     if (phase === "read") this.outputs.set(urn, recorded);
     const known = knownOf(call);
     maskInVerboseLog(known.flatMap(({ secretTexts }) => secretTexts));
-    const mask = maskOf(call);
+    const mask = (text: string): string => known.reduce(maskSecrets, text);
     const type = tokenOf(urn).replace("quorate:index:", "");
     const accept = [...(stringsAt(call.inputs.value, "accept") ?? []), ...(run?.order.accept ?? [])];
     const resource = {
@@ -106,11 +106,6 @@ export class ResourceContexts {
 /** Words the hint of a failed call for the resource's reader. */
 export function withHintFor<Result>({ audience }: ResourceContext, call: Promise<Result>): Promise<Result> {
   return call.catch((error: unknown) => Promise.reject(withWordedHint(error, audience)));
-}
-
-/** Returns a function that removes the resource's secrets from a text. */
-export function maskOf(call: ResourceCall): (text: string) => string {
-  return (text) => knownOf(call).reduce(maskSecrets, text);
 }
 
 /** Includes the secrets from the previous `up`, because they may still be on the node. */

@@ -14,7 +14,6 @@ import { diffProperties, type PropertyChange } from "../core/property-diff";
 import type { EtcdRestore } from "../etcd/declaration";
 import type { RestoreFiles } from "../etcd/restore-files";
 import type { RunRecorder } from "../runs/record/recorder";
-import type { DriftedPart } from "../runs/state/drifted-part";
 import { firstReasons } from "./problems";
 
 export type LogSeverity = "debug" | "info" | "warning" | "error";
@@ -38,8 +37,6 @@ export interface ResourceContext {
   readonly isInterim?: boolean;
   /** True if another resource first brings the nodes' machines back. The refusals of a preview are then out of date. */
   readonly awaitsMachines?: boolean;
-  /** Shows each drifted part in its own row. Set only in a preview that the Pulumi CLI prints. */
-  readonly showParts?: ((parts: readonly DriftedPart[]) => Promise<void>) | undefined;
   /** The value of `--probe-timeout`, which overrides the probe timeout in the declaration. */
   readonly probeTimeoutSeconds?: number | undefined;
   /** The value of `--repairs-only`. */
@@ -88,8 +85,6 @@ export interface ResourceKind<Observed> {
   logNotes(observed: Observed, context: ResourceContext): Promise<void>;
   /** Logs what an update would do, and its blockers as errors. Unless the resource is new, `logNotes` has already run during the read. */
   logPlan(observed: Observed, context: ResourceContext): Promise<void>;
-  /** Returns the parts that get their own row in `pulumi preview`. Default: none. */
-  readonly driftedParts?: (observed: Observed, context: ResourceContext) => readonly DriftedPart[];
   /** Returns the steps of the plan, without its waits. A saved Pulumi plan is bound to them. Default: none. */
   readonly steps?: (observed: Observed) => readonly PlannedStep[];
   /** Returns the inputs with their live values, so that drift shows as a difference. */
@@ -145,7 +140,6 @@ export function resourceType<Observed>(kind: ResourceKind<Observed>): ResourceTy
     async preview(inputs, context) {
       try {
         const observed = await kind.observe(inputs, context, true);
-        await context.showParts?.(kind.driftedParts?.(observed, context) ?? []);
         await kind.logPlan(observed, context);
         return (kind.expectedOutputs ?? kind.outputs)(inputs, observed);
       } catch (error) {

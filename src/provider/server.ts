@@ -28,9 +28,8 @@ import { initFailedError, takeDetail } from "./init-failed";
 import { describeSteps } from "./planned-steps";
 import { problemsOutput, withProblems } from "./problems";
 import { checkKnown, declarationOf, plainOf, propertiesOf, recordedOf, withSecrets } from "./request-inputs";
-import type { ResourceContext, ResourceState, ResourceType } from "./resource";
-import { maskOf, nameOf, type ResourceCall, ResourceContexts, tokenOf, withHintFor } from "./resource-contexts";
-import { publishViews } from "./views";
+import type { ResourceState, ResourceType } from "./resource";
+import { nameOf, type ResourceCall, ResourceContexts, tokenOf, withHintFor } from "./resource-contexts";
 
 export interface ProviderOptions {
   readonly version: string;
@@ -235,11 +234,7 @@ class Provider {
       if (type.hasNodes === true) context.openRecord(systemClock());
       response.setProperties(properties);
     } else {
-      const preview = { ...call, phase: "preview" } as const;
-      // A quorate command prints its own line for each node.
-      const showParts: ResourceContext["showParts"] =
-        run === undefined ? (parts) => publishViews(request, nameOf(urn), parts, maskOf(preview)) : undefined;
-      const context = { ...this.contexts.open(preview), showParts };
+      const context = this.contexts.open({ ...call, phase: "preview" });
       const outputs = await withHintFor(context, type.preview(inputs.value, context));
       response.setProperties(structOf(wrapSecrets(outputs, withRecordedDigests(inputs, old.recorded))));
     }

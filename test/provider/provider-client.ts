@@ -7,8 +7,6 @@ import { EngineService } from "@pulumi/pulumi/proto/engine_grpc_pb";
 import type { LogRequest } from "@pulumi/pulumi/proto/engine_pb";
 import { ResourceProviderClient } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as wire from "@pulumi/pulumi/proto/provider_pb";
-import { ResourceStatusService } from "@pulumi/pulumi/proto/resource_status_grpc_pb";
-import { type PublishViewStepsRequest, PublishViewStepsResponse } from "@pulumi/pulumi/proto/resource_status_pb";
 import { Status } from "@pulumi/pulumi/proto/status_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
@@ -61,13 +59,6 @@ export async function openProviderOf(types: readonly ResourceType[], runFolder?:
       callback(null, new Empty());
     },
   } as never);
-  const views: PublishViewStepsRequest[] = [];
-  engine.addService(ResourceStatusService, {
-    publishViewSteps: (call, callback) => {
-      views.push(call.request);
-      callback(null, new PublishViewStepsResponse());
-    },
-  });
   const enginePort = await new Promise<number>((resolve, reject) =>
     engine.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, port) =>
       error ? reject(error) : resolve(port),
@@ -88,9 +79,6 @@ export async function openProviderOf(types: readonly ResourceType[], runFolder?:
   const urn = (type: string) => `urn:pulumi:test::quorate::quorate:index:${type}::it`;
   return {
     logged,
-    views,
-    /** Where the engine receives views. */
-    statusAddress: `127.0.0.1:${enginePort}`,
     send: (method: string, request: object) => call((done) => client[method](request, done)),
     close: () => {
       client.close();

@@ -42,7 +42,7 @@ export async function useRemoteStack(site: OwnStack, backend: Backend): Promise<
   await site.stopKubelet();
   const remote = await site.json(0, "preview");
   expect(remote.changeSummary).to.deep.equal({ same: 3, update: 1 });
-  expect(JSON.stringify(remote)).not.to.match(/quorate:view|hunter2/);
+  expect(JSON.stringify(remote)).not.to.contain("hunter2");
 
   await backend.stop();
   const error = await site.run(1, "up --yes");

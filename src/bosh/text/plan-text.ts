@@ -44,7 +44,7 @@ export function renderDrifts({ drifts, causes = [] }: Pick<BoshPlan, "drifts" | 
 }
 
 /** Groups the instances by the description of their condition. */
-export function byCondition(drifts: BoshPlan["drifts"]): ReadonlyMap<string, BoshPlan["drifts"]> {
+function byCondition(drifts: BoshPlan["drifts"]): ReadonlyMap<string, BoshPlan["drifts"]> {
   const groups = new Map<string, DiagnosedInstance[]>();
   for (const drift of drifts) {
     const text = describeCondition(drift.condition);

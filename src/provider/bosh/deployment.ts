@@ -23,7 +23,7 @@ import { boshEventEntry, boshPlanEntry, boshSeenEntry } from "../../runs/record/
 import { repairOutcome } from "../../runs/record/outcome";
 import type { RunRecorder } from "../../runs/record/recorder";
 import { boshDeploymentSchema, parseBosh } from "../../runs/state/bosh-declaration";
-import { boshProblems, deploymentParts, statusOf, troublesOf, withTroubledNames } from "../../runs/state/bosh-troubles";
+import { boshProblems, statusOf, troublesOf, withTroubledNames } from "../../runs/state/bosh-troubles";
 import { unknownSentinel } from "../../wire/signatures";
 import { ConsentLog } from "../consent-log";
 import { failureReasons, isNew, type ResourceContext, type ResourceType, resourceType } from "../resource";
@@ -85,7 +85,6 @@ export function boshDeploymentResource(openBosh: OpenBosh, masters = new Masters
       await context.log("warning", ...plan.putOff.map((blocker) => renderDeferred(blocker)));
     },
 
-    driftedParts: ({ plan }) => deploymentParts(plan),
     steps: ({ declaration, plan }) =>
       boshPlanEntry(declaration.deployment, plan).plan.filter((step) => step.command !== undefined),
     liveInputs: withTroubles,

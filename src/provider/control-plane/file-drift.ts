@@ -15,8 +15,8 @@ export function withFileDrift(inputs: JsonObject, { drifts }: Plan): JsonObject 
     const { fileDrift: _earlier, ...declared } = node;
     const own = drifts.filter(isFileDrift).filter((drift) => drift.node === name);
     const entries = own.map(({ path }) => {
-      const differences = own.filter((drift) => drift.path === path).flatMap(fileDifferences);
-      const shown = differences.slice(0, summariesMax).map(({ summary }) => summary);
+      const differences = own.filter((drift) => drift.path === path).flatMap(summariesOf);
+      const shown = differences.slice(0, summariesMax);
       return [path, [...shown, ...(differences.length > shown.length ? ["..."] : [])].join(", ")];
     });
     return own.length === 0 ? declared : { ...declared, fileDrift: Object.fromEntries(entries) };
@@ -32,11 +32,11 @@ const summaries: Readonly<Record<FileDrift["kind"], string>> = {
   "file-pending": "not confirmed",
 };
 
-/** Returns at least one difference. The summary of a key has Pulumi's sign for what `up` does to it, such as "~staticPodPath". */
-export function fileDifferences(drift: FileDrift): readonly { summary: string; change?: PropertyChange }[] {
+/** Returns at least one summary. A key has Pulumi's sign for what `up` does to it, such as "~staticPodPath". */
+function summariesOf(drift: FileDrift): readonly string[] {
   const changes = "changes" in drift ? drift.changes : [];
-  if (changes.length === 0) return [{ summary: summaries[drift.kind] }];
-  return changes.map((change) => ({ summary: `${signOf(change)}${change.path || "content"}`, change }));
+  if (changes.length === 0) return [summaries[drift.kind]];
+  return changes.map((change) => `${signOf(change)}${change.path || "content"}`);
 }
 
 function signOf({ observed, desired }: PropertyChange): string {

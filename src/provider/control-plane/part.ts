@@ -32,7 +32,6 @@ import { type Observed, observe } from "./observe";
 import { LoggedNotes } from "./recovery-notes";
 import { Rehearsal } from "./rehearsal";
 import { repair } from "./repair";
-import { driftedParts } from "./views";
 
 export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
   const isWhole = part.declares === undefined;
@@ -77,9 +76,6 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         drifts: plan.drifts,
         steps: [...plan.steps, ...(plan.laterSteps ?? [])].filter((step) => !isWait(step)),
       }),
-
-    driftedParts: ({ plan }, { isSecret }) =>
-      isWhole ? driftedParts(planSecrets(part.podPath, isSecret).mask(plan)) : [],
 
     async logPlan({ controlPlane, observations, input, plan: unguarded, causes, record }, context) {
       const rehearsal = new Rehearsal(record?.order.rehearse);

@@ -6,11 +6,10 @@ import type { DiagnosedInstance } from "../../bosh/condition";
 import { instanceName } from "../../bosh/deployment";
 import { describeCondition } from "../../bosh/plan/diagnosis";
 import { leftoverPauses, pauseConfigName } from "../../bosh/resurrection";
-import { byCondition, renderDrifts } from "../../bosh/text/plan-text";
+import { renderDrifts } from "../../bosh/text/plan-text";
 import { type Finding, fault } from "../../core/finding";
 import { blockerSentence, findingSentence } from "../../core/finding-text";
 import { isJsonObject, type JsonObject, type JsonValue } from "../../core/json";
-import { type DriftedPart, liveAndDeclared } from "./drifted-part";
 
 /** Returns the problems of each instance, per process where possible, and any leftovers of an interrupted run. */
 export function troublesOf(
@@ -47,34 +46,6 @@ function troubleOf({ condition }: DiagnosedInstance): JsonValue {
       [monitStatus ?? state, ...(obstacle === undefined ? [] : [obstacle])].join(", "),
     ]),
   );
-}
-
-/** More instances than this with the same condition share a row. */
-const rowsAlikeMax = 3;
-
-/** Returns the rows of the drifted instances in `pulumi preview`. */
-export function deploymentParts({ drifts }: BoshPlan): readonly DriftedPart[] {
-  return [...byCondition(drifts).values()].flatMap((alike) => {
-    if (alike.length <= rowsAlikeMax) return alike.flatMap(instanceParts);
-    const details = Object.fromEntries(alike.map((drift) => [instanceName(drift.instance), troubleOf(drift)]));
-    return alike
-      .slice(0, 1)
-      .flatMap(instanceParts)
-      .map((part) => ({ ...part, name: `${alike.length} instances`, details }));
-  });
-}
-
-/** Returns the row of a drifted instance in `pulumi preview`, as one entry for each failing process. */
-function instanceParts(drift: DiagnosedInstance): readonly DriftedPart[] {
-  const part = { type: "BoshInstance", name: instanceName(drift.instance) } as const;
-  const trouble = troubleOf(drift);
-  if (!isJsonObject(trouble))
-    return [{ ...part, summary: drift.condition.kind, details: { state: liveAndDeclared(trouble, "running") } }];
-  return Object.entries(trouble).map(([name, state]) => ({
-    ...part,
-    summary: `~${name}`,
-    details: { [name]: liveAndDeclared(state, "running") },
-  }));
 }
 
 /** Returns the reasons why the deployment is unhealthy, one message each. */

@@ -8,26 +8,23 @@ import { kubeadmDeclaration, kubeadmWorld, misspeltScheduler } from "../../simul
 const stopped = (node) => ({ kind: "service-stopped", node, service: "kubelet" });
 const typo = 'nodes["cp-0"].staticPods["kube-scheduler"].spec.containers[0].command[0]';
 
-/** `rows` are the expected views, and `paths` the expected diff of the control plane. */
+/** `paths` is the expected diff of the control plane. */
 export const previewCases = [
   {
     name: "drift",
     faults: [misspeltScheduler("cp-0"), stopped("cp-2")],
-    rows: ["StaticPod prod/cp-0/kube-scheduler [~command]", "Service prod/cp-2/kubelet [stopped]"],
     paths: [typo, 'nodes["cp-2"].services.kubelet.state'],
   },
   {
     name: "ignored",
     program: { options: `{ ignoreChanges: ['nodes["cp-2"].services'] }` },
     faults: [misspeltScheduler("cp-0"), stopped("cp-2")],
-    rows: ["StaticPod prod/cp-0/kube-scheduler [~command]"],
     paths: [typo],
   },
   {
     name: "unknown",
     program: { lastWorld: "(pulumi as any).output(pulumi.unknown)" },
     faults: [],
-    rows: [],
     paths: ['nodes["cp-2"].access.world'],
   },
 ];

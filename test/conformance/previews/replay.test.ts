@@ -9,7 +9,6 @@ import {
   ReadRequest,
   UpdateRequest,
 } from "@pulumi/pulumi/proto/provider_pb";
-import { ViewStep } from "@pulumi/pulumi/proto/resource_status_pb";
 import { expect } from "chai";
 import { memoryWorld, simulatedClock, simulatedNodes } from "../../../src/simulator";
 import { secretSignature, signatureKey } from "../../../src/wire/signatures";
@@ -43,12 +42,6 @@ describe("the plugin, called as in a recorded `pulumi preview`", () => {
   let provider: Awaited<ReturnType<typeof openProvider>>;
   let world: ReturnType<typeof memoryWorld>;
   const send = (method, fields) => provider.send(method.toLowerCase(), toMessage(method, fields));
-  const withViews = (request) => ({
-    ...request,
-    resourceStatusAddress: provider.statusAddress,
-    resourceStatusToken: "token",
-  });
-  const rows = () => provider.views.flatMap((request) => request.getStepsList());
   const log = () => provider.logged.map(({ message }) => message).join("\n");
 
   beforeEach(async () => {
@@ -58,9 +51,9 @@ describe("the plugin, called as in a recorded `pulumi preview`", () => {
   afterEach(() => provider.close());
 
   for (const { name, faults, paths } of previewCases) {
-    it(`publishes the views that the CLI accepted, and only the real differences (${name})`, async () => {
+    it(`logs the plan, and reports only the real differences (${name})`, async () => {
       world = memoryWorld(worldAfter(faults));
-      const read = await send("Read", withViews(requestOf(name, "Read"))).then(
+      const read = await send("Read", requestOf(name, "Read")).then(
         (response) => ({ inputs: objectOf(response.getInputs()), properties: objectOf(response.getProperties()) }),
         initFailureOf,
       );
@@ -71,26 +64,13 @@ describe("the plugin, called as in a recorded `pulumi preview`", () => {
       const news = objectOf(checked.getInputs());
       const diff = await send("Diff", { ...requestOf(name, "Diff"), oldInputs: read.inputs, news });
       expect([...diff.getDetaileddiffMap().keys()]).to.have.members(paths);
-      await send("Update", withViews({ ...requestOf(name, "Update"), news }));
-      const recorded = callsOf(name).flatMap(({ request }) => request.steps ?? []);
-      const published = rows().map((step) => {
-        const [type, name] = [step.getType(), step.getName()];
-        expect([step.getOp(), step.hasOld()]).to.deep.equal([ViewStep.Op.UPDATE, false]);
-        return { op: "UPDATE", type, name, new: { type, name, inputs: objectOf(step.getNew().getInputs()) } };
-      });
-      expect(published).to.deep.equal(recorded);
+      await send("Update", { ...requestOf(name, "Update"), news });
       // A housekeeping note appears once, and not during an outage.
       const notes = log().split("manifest etcd.yaml is not declared").length - 1;
       expect(notes).to.equal(["drift", "ignored"].includes(name) ? 0 : 1);
       expectWording(log());
     });
   }
-
-  it("logs the same plan for a CLI without views", async () => {
-    await send("Update", requestOf("drift", "Update"));
-    expect(rows()).to.deep.equal([]);
-    expect(log()).to.contain('"kube-schedulerrrr" => "kube-scheduler"');
-  });
 
   it("reads the nodes if an older CLI compares the program with the state alone, but not after a refresh", async () => {
     const request = { ...requestOf("drift", "Diff"), oldInputs: requestOf("drift", "Diff").news };
@@ -102,25 +82,24 @@ describe("the plugin, called as in a recorded `pulumi preview`", () => {
     expect(log()).to.equal("");
   });
 
-  it("shows neither the declared nor the live value of a secret in a view", async () => {
+  it("shows neither the declared nor the live value of a secret", async () => {
     const request = requestOf("drift", "Update");
     const { command } = request.news.nodes["cp-0"].staticPods["kube-scheduler"].spec.containers[0];
     command[0] = { [signatureKey]: secretSignature, value: "hidden-program" };
-    await send("Update", withViews(request));
-    const shown = Object.values(objectOf(rows()[0].getNew().getInputs()));
-    expect(shown).to.deep.equal([{ live: "[secret]", declared: "[secret]" }]);
+    await send("Update", request);
+    expect(log()).to.contain('spec.containers[0].command[0]: "[secret]" => "[secret]"');
+    expect(log()).not.to.contain("hidden-program");
   });
 
-  it("repairs all but the ignored service if only the option names it, and stores no view", async () => {
+  it("repairs all but the ignored service if only the option names it", async () => {
     const request = requestOf("ignored", "Update");
     const { ignoreChanges: _copy, ...news } = request.news;
-    const response = await send("Update", withViews({ ...request, news, preview: false }));
+    const response = await send("Update", { ...request, news, preview: false });
     const { status } = objectOf(response.getProperties());
     expect([status["cp-0"].pods["kube-scheduler"], status["cp-2"].services.kubelet]).to.deep.equal([
       "running",
       "stopped",
     ]);
-    expect(rows()).to.deep.equal([]);
   });
 
   it("does not start a service that the program itself declares as stopped [guard: live-value-declared]", async () => {

@@ -29,7 +29,7 @@ describe("`pulumi preview` of an incident", function () {
     for (const page of [output, guide]) for (const text of texts) expect(page.replace(/ +/g, " ")).to.contain(text);
   }
 
-  it("has a row for each broken static pod", async () => {
+  it("shows each field of each broken static pod", async () => {
     const site = createSimulatedControlPlane("prod");
     project = site.project;
     await project.initStack("prod");
@@ -47,12 +47,13 @@ describe("`pulumi preview` of an incident", function () {
       },
     );
     await expectShown(
-      "quorate:view:StaticPod control-plane/cp-0/kube-scheduler [~command] update",
-      "quorate:view:StaticPod control-plane/cp-0/kube-controller-manager [~command, ~path] update",
+      'cp-0: kube-scheduler: spec.containers[0].command[0]: "kube-schedulerrrr" => "kube-scheduler"',
+      `cp-0: kube-controller-manager: spec.containers[0].command[11]: "${flag}-XXXX.conf" => "${flag}.conf"`,
+      'spec.volumes[3].hostPath.path: "/etc/kubernetes/WRONG-PKI-DIRECTORY" => "/etc/kubernetes/pki"',
     );
   });
 
-  it("has a row for a failing BOSH instance, and shows a resurrector that was turned off", async () => {
+  it("shows a failing BOSH instance, and a resurrector that was turned off", async () => {
     const authentication = { kind: "basic", client: "ops_manager", secret: "not-a-secret" } as const;
     const options = { port: 0, authentication, wall: systemClock(), speed: 300, seed: "cli" };
     const practice = await servePracticeDirector({ ...options, scenario: "pks-lost-job-directory" });
@@ -74,14 +75,14 @@ describe("`pulumi preview` of an incident", function () {
       practice.director.isResurrectionOn = false;
       await expectShown(
         "quorate:index:BoshResurrection resurrector update [diff: ~enabled]",
-        `quorate:view:BoshInstance cluster/master/${pksBrokenMaster.id} [~fluentd] update`,
+        `master/${pksBrokenMaster.id}: failing: fluentd`,
       );
     } finally {
       await practice.served.close();
     }
   });
 
-  it("has a row for the member of a real PKS master that lost etcd's data", async function () {
+  it("shows the member of a real PKS master that lost etcd's data", async function () {
     const lab = labOrSkip(this, await openPksLab({ etcdVersion: "3.4" }));
     try {
       const { sshConfig, instanceIds, hosts } = lab;
@@ -90,7 +91,7 @@ describe("`pulumi preview` of an incident", function () {
       await hosts[2].run("/var/vcap/bosh/bin/monit stop etcd");
       await waitUntil("etcd has exited", async () => (await hosts[2].run("pgrep -x etcd || true")).trim() === "");
       await hosts[2].run("rm -rf /var/vcap/store/etcd/*");
-      await expectShown("quorate:view:EtcdMember masters/master-2 [empty");
+      await expectShown("master-2: etcd member", "has no data (empty)");
     } finally {
       await lab.close();
     }

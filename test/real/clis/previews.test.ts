@@ -1,4 +1,4 @@
-// Runs a hand-written program under the real Pulumi CLI: the rows of its previews, and the resource options.
+// Runs a hand-written program under the real Pulumi CLI: its previews, and the resource options.
 
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -41,32 +41,25 @@ describe("a hand-written program under the Pulumi CLI", function () {
       .trim()
       .split("\n")
       .map((line) => JSON.parse(line));
-    const lines = ["Read", "Check", "Diff", "Update", "PublishViewSteps"].flatMap((method) => {
+    const lines = ["Read", "Check", "Diff", "Update"].flatMap((method) => {
       const call = calls.findLast((each) => each.method.endsWith(`/${method}`));
       if (call === undefined) return [];
-      const {
-        resourceStatusAddress: _a,
-        resourceStatusToken: _b,
-        token: _c,
-        randomSeed: _d,
-        ...request
-      } = call.request;
+      const { resourceStatusAddress: _a, resourceStatusToken: _b, randomSeed: _d, ...request } = call.request;
       return `${JSON.stringify({ method, request }).replaceAll(site.project.folder, "/srv/site")}\n`;
     });
     fs.writeFileSync(recordingOf(name), lines.join(""));
   }
 
-  for (const { name, program, faults, rows, paths } of previewCases) {
-    it(`shows one row for each drifted part, and only the real differences (${name})`, async () => {
+  for (const { name, program, faults, paths } of previewCases) {
+    it(`shows only the real differences (${name})`, async () => {
       write(program);
       await startFrom(faults);
       fs.rmSync(inProject("calls.jsonl"), { force: true });
       const updates = JSON.parse(expectExit(await pulumi("preview", "--json"), 0)).steps.filter(
         ({ op }) => op === "update",
       );
-      const [whole, ...views] = updates;
-      expect(Object.keys(whole.detailedDiff)).to.have.members(paths);
-      expect(views.map(({ urn }) => urn.replace(/^.*\$quorate:view:(\w+)::/, "$1 "))).to.deep.equal(rows);
+      expect(updates.map(({ urn }) => urn)).to.deep.equal([urnOf("prod")]);
+      expect(Object.keys(updates[0].detailedDiff)).to.have.members(paths);
       if (process.env.QUORATE_TEST_GOLDEN === "update") record(name);
     });
   }
@@ -79,7 +72,7 @@ describe("a hand-written program under the Pulumi CLI", function () {
     await startFrom([]);
     expectExit(await pulumi("preview", "--expect-no-changes"), 0);
     await startFrom(previewCases[0].faults);
-    expect(expectExit(await pulumi("preview", "--expect-no-changes"), 7)).to.contain("cp-0/kube-scheduler");
+    expect(expectExit(await pulumi("preview", "--expect-no-changes"), 7)).to.contain("cp-0: kube-scheduler");
     expectExit(await pulumi("config", "set", "quorate:unrelated", "1"), 0);
     expectExit(await pulumi("up", "--yes", "--skip-preview"), 0);
     expectExit(await site.project.preview("--expect-no-changes"), 0);

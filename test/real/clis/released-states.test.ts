@@ -49,7 +49,7 @@ describe("both engines on a released state", function () {
 
       await inject(misspeltScheduler("cp-0"));
       const shown = pulumi("preview", "--diff");
-      expect(shown).to.match(/quorate:view:StaticPod::\S+\/cp-0\/kube-scheduler \[~command\]/);
+      expect(shown).to.contain('"kube-schedulerrrr" => "kube-scheduler"');
       expect(shown.split("\n").length, shown).to.be.at.most(diffLinesMax);
       pulumi("up", "--yes", "--skip-preview");
       await quorate("preview", "--expect-no-changes");

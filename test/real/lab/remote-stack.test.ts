@@ -71,10 +71,11 @@ describe("a hand-written program with an s3:// backend and a second provider", f
     await lab?.close();
   });
 
-  it("shows a wiped member in its own row, repairs it with pulumi up, and lists that run", async () => {
+  it("shows a wiped member, repairs it with pulumi up, and lists that run", async () => {
     await wipe(host(1));
-    const rows = (await pulumi("preview")).match(/quorate:view:EtcdMember +main\/\w+/g) ?? [];
-    expect([...new Set(rows.map((row) => row.split("/")[1]))]).to.deep.equal([host(1).name]);
+    const preview = await pulumi("preview");
+    const wiped = lab.hosts.filter(({ name }) => new RegExp(`${name}: etcd member \\S+ has no data`).test(preview));
+    expect(wiped, preview).to.deep.equal([host(1)]);
     await pulumi("up", "--yes", "--skip-preview");
     await expectData();
     const runs = await history();
