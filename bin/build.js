@@ -89,7 +89,7 @@ function compile(entryPoints, others = []) {
     outdir: "dist",
     bundle: true,
     platform: "node",
-    target: "node20.19",
+    target: "node26",
     format: "cjs",
     external: [...external, ...others],
     // Minify to keep the code that is loaded at startup small. Comments would double its size. A single character outside Latin-1 would

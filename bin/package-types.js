@@ -6,7 +6,7 @@ const path = require("node:path");
 
 const compiler = [
   ...["--ignoreConfig", "--declaration", "--emitDeclarationOnly", "--strict", "--skipLibCheck"],
-  ...["--module", "nodenext", "--target", "es2022", "--lib", "es2023", "--types", "node"],
+  ...["--module", "nodenext", "--target", "esnext", "--types", "node"],
 ];
 
 /** Writes the declarations to a directory, and keeps only the files that are reachable from the package's entry point. */

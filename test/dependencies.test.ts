@@ -106,9 +106,8 @@ The third-party packages that Quorate uses directly at run time, with their vers
 
 No package needs an install script, so \`npm install --ignore-scripts\` works.
 
-Pulumi SDK 3.249 and newer require Node.js 22. The lock file pins the last version that supports Node.js 20. When you install Quorate, npm picks
-the newest SDK that supports your Node.js. With the [tested SDK versions](supported-versions.md), Quorate loads the SDK's slowest imports
-lazily. Other versions are loaded unchanged, so programs start more slowly.
+Every library is at its latest release, except two that the Pulumi SDK holds back. It accepts no \`typescript\` 7. It also needs
+\`google-protobuf\` 3, and Quorate must share that copy, because the SDK's generated messages contain its classes.
 
 ## Installed with the package
 

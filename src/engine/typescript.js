@@ -65,7 +65,7 @@ function transform(file, source) {
       format: "cjs",
       platform: "node",
       // The oldest supported Node.js version.
-      target: "node20.19",
+      target: "node26",
       // Keep import() intact, because it is the only way to load an ES module from here.
       supported: { "dynamic-import": true },
       sourcefile: path.basename(file),

@@ -35,7 +35,7 @@ describe("etcd's streaming calls", () => {
     expect(await updatesOf(response([], { 4: 1, 6: "denied" }), response([9]))).to.deep.equal(["failed"]);
   });
 
-  it("find the same messages however the bytes are split", () => {
+  it("find the same messages however the bytes are split", async () => {
     const messages = fc.array(fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes)));
     const property = fc.property(messages, fc.integer({ min: 1, max: 50 }), (sent, size) => {
       const bytes = Buffer.concat(sent.map(framed));
@@ -45,13 +45,13 @@ describe("etcd's streaming calls", () => {
         received.push(...(splitter.push(bytes.subarray(start, start + size)) ?? []));
       expect([received, splitter.hasPartialMessage]).to.deep.equal([sent, false]);
     });
-    fc.assert(property, propertyParameters("gRPC frames"));
+    await fc.assert(property, propertyParameters("gRPC frames"));
     expect(new MessageSplitter().push(Buffer.from("HTTP/1.1 400"))).to.equal(undefined);
   });
 
   it("end with an update, not an exception, for a damaged message", async () => {
     const intact = response([2, 3]);
-    const property = fc.asyncProperty(fc.nat(intact.length), fc.uint8Array({ maxLength: 12 }), async (at, bytes) => {
+    const property = fc.property(fc.nat(intact.length), fc.uint8Array({ maxLength: 12 }), async (at, bytes) => {
       const damaged = Buffer.concat([intact.subarray(0, at), bytes, intact.subarray(at + 1)]);
       expect((await updatesOf(damaged)).at(-1)).to.be.oneOf(["failed", "compacted"]);
       expect(readSnapshotResponse(damaged)?.length ?? 0).to.be.at.most(damaged.length);

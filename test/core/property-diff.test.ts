@@ -23,8 +23,8 @@ describe("diffProperties", () => {
 
   it("escapes quotes in a key", () => expect(childPath("a", 'x"y')).to.equal('a["x\\"y"]'));
 
-  it("finds no difference exactly when two values are equal, regardless of key order", () => {
-    expectHolds(ignoresOrderOfKeys);
-    expectHolds(findsAnyDifference);
+  it("finds no difference exactly when two values are equal, regardless of key order", async () => {
+    await expectHolds(ignoresOrderOfKeys);
+    await expectHolds(findsAnyDifference);
   });
 });

@@ -30,8 +30,8 @@ describe("quoteWord", () => {
     });
   }
 
-  it("round-trips any string through the shell as one word", () => {
-    expectHolds(quotesAnyWord, { numRuns: 60 });
+  it("round-trips any string through the shell as one word", async () => {
+    await expectHolds(quotesAnyWord, { numRuns: 60 });
   });
 
   it("leaves a plain path as it is, so that a person can read it", () => {
@@ -62,8 +62,8 @@ describe("quoteHeredoc", () => {
     });
   }
 
-  it("round-trips any string through the shell as lines", () => {
-    expectHolds(quotesAnyDocument, { numRuns: 60 });
+  it("round-trips any string through the shell as lines", async () => {
+    await expectHolds(quotesAnyDocument, { numRuns: 60 });
   });
 });
 

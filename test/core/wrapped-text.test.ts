@@ -13,9 +13,9 @@ describe("wrappedLines", () => {
     ]);
   });
 
-  it("keeps every word, and exceeds the width only for a single long word", () => {
+  it("keeps every word, and exceeds the width only for a single long word", async () => {
     const words = fc.array(fc.stringMatching(/^[a-z]{1,12}$/), { minLength: 1, maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(words, fc.integer({ min: 10, max: 60 }), fc.integer({ min: 0, max: 8 }), (all, width, hang) => {
         const lines = wrappedLines(all.join(" "), width, hang);
         expect(lines.flatMap((line) => line.trim().split(" "))).to.deep.equal(all);

@@ -14,12 +14,12 @@ import { readsBackProperties, removesSecretMarkers } from "../property/value-pro
 import { expectError } from "../wording";
 
 describe("renderStruct and parseStruct", () => {
-  it("round-trip any properties, including secrets and unknowns", () => {
-    expectHolds(readsBackProperties);
+  it("round-trip any properties, including secrets and unknowns", async () => {
+    await expectHolds(readsBackProperties);
   });
 
-  it("unwrap secrets for a peer that does not support them", () => {
-    expectHolds(removesSecretMarkers);
+  it("unwrap secrets for a peer that does not support them", async () => {
+    await expectHolds(removesSecretMarkers);
   });
 });
 

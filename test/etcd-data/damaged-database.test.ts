@@ -52,7 +52,7 @@ describe("a damaged database", function () {
     }
   }
 
-  it("is read or refused after changes to headers and element tables, and always fails its hash", () => {
+  it("is read or refused after changes to headers and element tables, and always fails its hash", async () => {
     const offsets = fc.oneof(fc.nat(15), fc.nat(260), fc.nat(pageBytes - 1));
     const changes = fc.tuple(fc.constantFrom(...pages), offsets, fc.integer({ min: 1, max: 255 }));
     const property = fc.property(fc.array(changes, { minLength: 1, maxLength: 3 }), (all) => {
@@ -65,7 +65,7 @@ describe("a damaged database", function () {
       readAll(bytes);
       expect(() => verifySnapshotHash(path("db"))).to.throw("does not match");
     });
-    fc.assert(property, propertyParameters("changed database", { numRuns: 300 }));
+    await fc.assert(property, propertyParameters("changed database", { numRuns: 300 }));
   });
 
   it("never loses a key silently when a page is zeroed or replaced by another page", () => {
@@ -81,11 +81,11 @@ describe("a damaged database", function () {
     for (const read of outcomes) if (read !== undefined) deepStrictEqual(read, sortedEntries(entries));
   });
 
-  it("is refused when it is truncated anywhere before the hash", () => {
+  it("is refused when it is truncated anywhere before the hash", async () => {
     const property = fc.property(fc.nat(original.length - 33), (length) => {
       expect(readAll(original.subarray(0, length))).to.equal(undefined);
     });
-    fc.assert(property, propertyParameters("truncated database", { numRuns: 60 }));
+    await fc.assert(property, propertyParameters("truncated database", { numRuns: 60 }));
   });
 
   for (const [name, childOf] of [

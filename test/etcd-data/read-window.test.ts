@@ -22,7 +22,7 @@ describe("ReadWindow", () => {
     return { reads, window: new ReadWindow(file, pageBytes, content.length) };
   }
 
-  it("gives the right bytes after any jumps, and never changes bytes that it gave earlier", () => {
+  it("gives the right bytes after any jumps, and never changes bytes that it gave earlier", async () => {
     const jumps = fc.oneof(fc.integer({ min: -9, max: 9 }), fc.integer({ min: -pageCount, max: pageCount }));
     const requests = fc.array(fc.tuple(jumps, fc.constantFrom(1, 2, 5, 150)), { maxLength: 60, size: "max" });
     const property = fc.property(requests, (all) => {
@@ -41,7 +41,7 @@ describe("ReadWindow", () => {
       }
       return given.every(([position, bytes]) => bytes.equals(content.subarray(position, position + bytes.length)));
     });
-    fc.assert(property, propertyParameters("read window"));
+    await fc.assert(property, propertyParameters("read window"));
   });
 
   it("reads adjacent pages in large blocks in both directions, and scattered pages in small ones", () => {

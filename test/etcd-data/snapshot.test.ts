@@ -19,7 +19,7 @@ describe("openSnapshot", function () {
   const path = useScratchDirectory();
   const threeWrites = [2, 3, 4].map((revision) => putEvent(keyValue(`/key${revision}`, "value", revision)));
 
-  it("gives the keys and events of any history at any revision", () => {
+  it("gives the keys and events of any history at any revision", async () => {
     const prefixes = fc.constantFrom("", "/a", "/a/", "/b/\xff", "none");
     const property = fc.property(histories, fc.nat(), fc.nat(), prefixes, (events, first, second, prefix) => {
       writeHistory(path("db"), events);
@@ -39,10 +39,10 @@ describe("openSnapshot", function () {
       };
       withSnapshot(path("db"), check, revision);
     });
-    fc.assert(property, propertyParameters("snapshot history", { numRuns: 60 }));
+    await fc.assert(property, propertyParameters("snapshot history", { numRuns: 60 }));
   });
 
-  it("gives the final keys when the later events are folded into an earlier revision", () => {
+  it("gives the final keys when the later events are folded into an earlier revision", async () => {
     const property = fc.property(histories, fc.nat(), (events, number) => {
       writeHistory(path("db"), events);
       const last = events.at(-1)?.revision ?? 1;
@@ -59,7 +59,7 @@ describe("openSnapshot", function () {
       for (const key of testKeys) deepStrictEqual(keys.get(key), stored(key));
       keys.close();
     });
-    fc.assert(property, propertyParameters("folded history", { numRuns: 40 }));
+    await fc.assert(property, propertyParameters("folded history", { numRuns: 40 }));
   });
 
   it("keeps two keys apart that have the same hash and length", () => {

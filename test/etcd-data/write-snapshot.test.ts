@@ -19,7 +19,7 @@ describe("writeSnapshot", function () {
   const path = useScratchDirectory();
   const oneKey = keySpaceOf([keyValue("/a", "value")]);
 
-  it("writes any keys so that they read back unchanged, with a valid hash", () => {
+  it("writes any keys so that they read back unchanged, with a valid hash", async () => {
     const property = fc.property(histories, fc.nat(3), (events, later) => {
       const revision = (events.at(-1)?.revision ?? 1) + later;
       const entries = keysAt(events, revision);
@@ -33,7 +33,7 @@ describe("writeSnapshot", function () {
         deepStrictEqual(sortedEntries(snapshot.entries()), entries);
       });
     });
-    fc.assert(property, propertyParameters("written snapshot", { numRuns: 30 }));
+    await fc.assert(property, propertyParameters("written snapshot", { numRuns: 30 }));
   });
 
   it("leaves only the snapshot, readable only by its owner", () => {

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { AssertionError } from "chai";
 import * as fc from "fast-check";
+import { runProperty } from "../property/parameters";
 import type { RandomProperty } from "../property/random-property";
 import type { Exploration, Failure, Tried } from "./exploration";
 import { type FoundSeed, parseFound, renderFound, slugOf } from "./found-file";
@@ -21,21 +22,25 @@ const wordsMax = 4000;
 /** Wraps a property so that each turn tries `runs` inputs. */
 export function explored<Input>(property: RandomProperty<Input, unknown>, runs: number): ExploredProperty {
   const { name, inputs, check } = property;
-  const tried = fc.asyncProperty(inputs, async (input) => {
+  const tried = fc.property(inputs, async (input) => {
     await check(input);
   });
   const replay = async (found: FoundSeed): Promise<string | undefined> => {
     // The input was replayed when it was saved. If a manual edit broke its shape, the check reports an error.
     if ("input" in found) return errorOf(() => check(found.input as Input));
     const again = { seed: found.seed, numRuns: 1, ...(found.path === undefined ? {} : { path: found.path }) };
-    const details = await fc.check(tried, again);
+    const details = await runProperty(tried, again);
     return details.failed ? describeError(details.errorInstance) : undefined;
   };
   return {
     name,
     replay,
     run: async (exploration, seed) => {
-      const details = await fc.check(tried, { seed, numRuns: runs, interruptAfterTimeLimit: millisecondsMax });
+      const details = await runProperty(tried, {
+        seed,
+        numRuns: runs,
+        plugins: [fc.interruptAfterTimeLimit(millisecondsMax)],
+      });
       if (!details.failed) return { seeds: 1, cases: details.numRuns, failures: [] };
       const words = describeError(details.errorInstance);
       const found = {

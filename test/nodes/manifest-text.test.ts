@@ -43,7 +43,7 @@ describe("renderManifest", () => {
     expect(text.trimEnd().split("\n")).to.have.length(1);
   });
 
-  it("round-trips any Pod", () => {
-    expectHolds(readsBackPod);
+  it("round-trips any Pod", async () => {
+    await expectHolds(readsBackPod);
   });
 });

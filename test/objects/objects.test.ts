@@ -187,9 +187,9 @@ describe("damaged objects", () => {
         return Buffer.concat([sample.subarray(0, at), added, sample.subarray(isTruncated ? sample.length : at + cut)]);
       });
 
-  it("never make a reader throw", () => {
+  it("never make a reader throw", async () => {
     const values = damaged([secret.value, widget, cborWidget, ...keys.map((key) => encrypted(secret, key).value)]);
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.string(), (value, name) => {
         const object = decodeObject(value);
         if (object !== undefined) expect(dataOf(object)).to.be.instanceOf(Map);
@@ -205,8 +205,8 @@ describe("damaged objects", () => {
     );
   });
 
-  it("make the configuration reader throw only an input error", () => {
-    fc.assert(
+  it("make the configuration reader throw only an input error", async () => {
+    await fc.assert(
       fc.property(damaged([Buffer.from(encryptionConfig(keys))]), (text) => {
         try {
           return Array.isArray(parseEncryptionConfig(text.toString()));

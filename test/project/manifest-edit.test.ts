@@ -57,10 +57,10 @@ describe("editManifest", () => {
     expectError(() => editManifest("etcd.yaml", text, node, live), "input");
   });
 
-  it("yields the live Pod for any two commands", () => {
+  it("yields the live Pod for any two commands", async () => {
     const command = fc.array(fc.constantFrom("--a=1", "--a=2", "--b", "-c", "run", "--", "yes", "1", "10.0.0.10"));
     const pod = (words: readonly string[]) => ({ spec: { containers: [{ name: "a", command: ["a", ...words] }] } });
-    fc.assert(
+    await fc.assert(
       fc.property(command, command, (declared, live) =>
         rendersToPod(editManifest("a.yaml", JSON.stringify(pod(declared)), node, pod(live)), node, pod(live)),
       ),
@@ -103,9 +103,9 @@ describe("updateManifests", () => {
     expect(updateManifests(own, nodes, [adopt(1, 6), adopt(2, 6)]).has("cp-0/etcd.yaml")).to.equal(true);
   });
 
-  it("gives every node its own version after any sequence of changes", () => {
+  it("gives every node its own version after any sequence of changes", async () => {
     const round = fc.tuple(...nodes.map(() => fc.option(fc.integer({ min: 4, max: 6 }), { nil: undefined, freq: 2 })));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(round, { maxLength: 4 }), (rounds) => {
         let files: ReadonlyMap<string, string> = start;
         let minors = [5, 5, 5];

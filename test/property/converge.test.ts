@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { isSettled } from "../../src/control-plane/control-plane-plan";
 import { repairsAll, repairsOthers, settlesOrReports, survivesCrash } from "./node-properties";
-import { expectHoldsAsync, propertyTimeoutMs } from "./parameters";
+import { expectHolds, propertyTimeoutMs } from "./parameters";
 import { runInTrouble } from "./runs";
 
 // Each case simulates several minutes.
@@ -11,19 +11,19 @@ describe("converge, from any mix of faults", function () {
   this.timeout(propertyTimeoutMs);
 
   it("settles or reports a reason, loses nothing, does no harm, and is idempotent (1 to 5 nodes)", async () => {
-    await expectHoldsAsync(settlesOrReports, { numRuns });
+    await expectHolds(settlesOrReports, { numRuns });
   });
 
   it("repairs every repairable fault (1 to 5 nodes)", async () => {
-    await expectHoldsAsync(repairsAll, { numRuns });
+    await expectHolds(repairsAll, { numRuns });
   });
 
   it("fully repairs the other nodes while one node is down (3 to 5 nodes)", async () => {
-    await expectHoldsAsync(repairsOthers, { numRuns });
+    await expectHolds(repairsOthers, { numRuns });
   });
 
   it("converges after any crash between two effects, with nothing half-written (1 to 3 nodes)", async () => {
-    await expectHoldsAsync(survivesCrash, { numRuns });
+    await expectHolds(survivesCrash, { numRuns });
   });
 
   it("does nothing to a healthy control plane (1 to 5 nodes)", async () => {

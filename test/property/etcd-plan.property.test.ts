@@ -11,7 +11,7 @@ import type { EtcdStep } from "../../src/etcd/steps";
 import { keepsRules, type ClusterPlanner as Planner, right, sameInAnyOrder } from "./etcd-plan-properties";
 import { rules } from "./etcd-rules";
 import { clusterOf, type GeneratedCluster, specs } from "./generated-cluster";
-import { expectHolds, propertyTimeoutMs, searchParameters } from "./parameters";
+import { expectHolds, propertyTimeoutMs, runProperty, searchParameters } from "./parameters";
 
 const numRuns = 3000;
 /** Enough runs to catch a broken planner with any seed. */
@@ -118,14 +118,14 @@ describe("planEtcd over any mix of members", function () {
     expect(right(clusterOf(spec)).steps.map(({ kind }) => kind)).to.deep.equal(["etcdSaveSnapshot"]);
   });
 
-  it("returns the same plan for any order of the views", () => {
-    expectHolds(sameInAnyOrder, { numRuns: 300 });
+  it("returns the same plan for any order of the views", async () => {
+    await expectHolds(sameInAnyOrder, { numRuns: 300 });
   });
 
-  it("generates every kind of plan, so that all rules are exercised", () => {
+  it("generates every kind of plan, so that all rules are exercised", async () => {
     const kinds = new Set<string>();
     const verdicts = new Set<string>();
-    for (const spec of fc.sample(specs, searchParameters("planEtcd: every kind of plan", { numRuns }))) {
+    for (const spec of await fc.sample(specs, searchParameters("planEtcd: every kind of plan", { numRuns }))) {
       const plan = right(clusterOf(spec));
       verdicts.add(plan.assessment.clusterState.kind);
       for (const step of plan.steps) kinds.add(step.kind);
@@ -156,9 +156,9 @@ describe("planEtcd over any mix of members", function () {
   });
 
   for (const [rule, planner] of Object.entries(wrongPlanners))
-    it(`catches a planner that breaks ${rule}`, () => {
+    it(`catches a planner that breaks ${rule}`, async () => {
       const { inputs, check } = keepsRules(planner, rule);
-      const result = fc.check(
+      const result = await runProperty(
         fc.property(inputs, check),
         searchParameters(`planEtcd: wrong in ${rule}`, { numRuns: searchedMax }),
       );

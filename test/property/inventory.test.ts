@@ -9,32 +9,32 @@ import { keepsEveryRule, provesAnySize } from "./recovery-properties";
 describe("inventories (properties)", function () {
   this.timeout(propertyTimeoutMs);
 
-  it("round-trip through INI with any values", () => {
-    expectHolds(readsBackIni, { numRuns: 300 });
+  it("round-trip through INI with any values", async () => {
+    await expectHolds(readsBackIni, { numRuns: 300 });
   });
 
-  it("round-trip through YAML with any values", () => {
-    expectHolds(readsBackYaml, { numRuns: 300 });
+  it("round-trip through YAML with any values", async () => {
+    await expectHolds(readsBackYaml, { numRuns: 300 });
   });
 
-  it("are parsed or rejected with a line number, for any text", () => {
-    expectHolds(readsAnyText, { numRuns: 1000 });
+  it("are parsed or rejected with a line number, for any text", async () => {
+    await expectHolds(readsAnyText, { numRuns: 1000 });
   });
 });
 
 describe("deriveRecovery (properties)", function () {
   this.timeout(propertyTimeoutMs);
 
-  it("meets every rule, checked independently, or refuses with a code and a fix", () => {
-    expectHolds(keepsEveryRule, { numRuns: 1500 });
-    const proven = fc
-      .sample(keepsEveryRule.inputs, searchParameters("deriveRecovery: proven and refused", { numRuns: 300 }))
-      .filter((trouble) => keepsEveryRule.check(trouble) === "proven");
+  it("meets every rule, checked independently, or refuses with a code and a fix", async () => {
+    await expectHolds(keepsEveryRule, { numRuns: 1500 });
+    const parameters = searchParameters("deriveRecovery: proven and refused", { numRuns: 300 });
+    const troubles = await fc.sample(keepsEveryRule.inputs, parameters);
+    const proven = troubles.filter((trouble) => keepsEveryRule.check(trouble) === "proven");
     expect(proven.length, "the generator must reach proofs").to.be.greaterThan(20);
   });
 
-  it("verifies or refuses sites of 1 to 5,000 hosts, and its output round-trips", () => {
-    expectHolds(provesAnySize, { numRuns: 25 });
+  it("verifies or refuses sites of 1 to 5,000 hosts, and its output round-trips", async () => {
+    await expectHolds(provesAnySize, { numRuns: 25 });
   });
 
   it("derives and proves a site of 5,000 hosts", () => {

@@ -22,32 +22,42 @@ export function propertyParameters<T>(name: string, { numRuns = 100 } = {}): fc.
   return {
     seed: seedOf(name),
     numRuns: runsAsked ?? numRuns,
-    reporter: (run) => {
-      if (!run.failed) return;
-      throw new Error(`with ${replayWith}: ${fc.defaultReportMessage(run)}`, { cause: run.errorInstance });
-    },
+    noDefaultPlugins: true,
+    plugins: [reporter],
   };
 }
+
+/** Reports a failure as fast-check does, after the variables that reproduce it. */
+const reporter: fc.UniversalPlugin = (...context) => ({
+  onAllRunsComplete: async (run) => {
+    try {
+      await fc
+        .defaultReporter()(...context)
+        .onAllRunsComplete?.(run);
+    } catch (error) {
+      throw new Error(`with ${replayWith}: ${(error as Error).message}`, { cause: run.errorInstance });
+    }
+  },
+});
 
 /** Asserts a property for `numRuns` cases, or for QUORATE_TEST_RUNS cases if set. */
 export function expectHolds<Input>(
   { name, inputs, check }: RandomProperty<Input, unknown>,
   { numRuns = 100 } = {},
-): void {
-  fc.assert(
-    fc.property(inputs, (input) => {
-      if (check(input) === false) throw new Error("the property returned false");
-    }),
-    propertyParameters(name, { numRuns }),
-  );
+): Promise<void> {
+  const property = fc.property(inputs, async (input) => (await check(input)) !== false);
+  return fc.assert(property, propertyParameters(name, { numRuns }));
 }
 
-/** Like `expectHolds`, for an asynchronous property. */
-export function expectHoldsAsync<Input>(
-  { name, inputs, check }: RandomProperty<Input, Promise<void>>,
-  { numRuns = 100 } = {},
-): Promise<void> {
-  return fc.assert(fc.asyncProperty(inputs, check), propertyParameters(name, { numRuns }));
+/** Runs a property and returns the result, whether the property holds or not. */
+export async function runProperty<T>(
+  property: fc.Property<T>,
+  parameters: fc.Parameters<T>,
+): Promise<fc.RunDetails<T>> {
+  const { promise, resolve } = Promise.withResolvers<fc.RunDetails<T>>();
+  const plugins = [...(parameters.plugins ?? []), () => ({ onAllRunsComplete: resolve })];
+  await fc.assert(property, { ...parameters, noDefaultPlugins: true, plugins });
+  return promise;
 }
 
 /**

@@ -38,7 +38,7 @@ const isRecovered = ({ plan, refusals }: RunResult) =>
 describe("the predicted recoverability", function () {
   this.timeout(propertyTimeoutMs);
 
-  it("agrees with the outcome of each outage", () => {
+  it("agrees with the outcome of each outage", async () => {
     const property = fc.property(clusters, ({ count, runner, version, faults }) => {
       const nodes = nodeNames(count);
       const world = withFaults(clusterOf(runner, version, count), ...faults);
@@ -65,6 +65,6 @@ describe("the predicted recoverability", function () {
       const isBlocked = obstacles.some(({ blocksRestore }) => blocksRestore);
       expect(restores.every(isRecovered), `every restore finishes: ${refusals}`).to.equal(!isBlocked);
     });
-    fc.assert(property, propertyParameters("recoverability", { numRuns: 40 }));
+    await fc.assert(property, propertyParameters("recoverability", { numRuns: 40 }));
   });
 });

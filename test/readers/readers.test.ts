@@ -14,8 +14,8 @@ describe("every reader of untrusted input", function () {
     for (const listener of listeners) process.on("warning", listener);
   });
 
-  it("quickly parses any input or rejects it with an expected error", () => {
-    expectHolds(readsAnything, { numRuns: 300 });
+  it("quickly parses any input or rejects it with an expected error", async () => {
+    await expectHolds(readsAnything, { numRuns: 300 });
   });
 
   for (const { reader, title, text } of hardInputs)

@@ -70,8 +70,8 @@ function forRandomWrappers(
   kinds: readonly Wrapper[],
   check: (wrapped: Record<string, PlainProperties>, args: JsonObject, chosen: Map<string, Wrapper>) => Promise<void>,
 ) {
-  const choices = fc.infiniteStream(fc.noBias(fc.oneof(fc.constant<Wrapper>("plain"), fc.constantFrom(...kinds))));
-  const property = fc.asyncProperty(fc.nat(variantCount - 1), choices, async (variant, stream) => {
+  const choices = fc.iterator(fc.noBias(fc.oneof(fc.constant<Wrapper>("plain"), fc.constantFrom(...kinds))));
+  const property = fc.property(fc.nat(variantCount - 1), choices, async (variant, stream) => {
     const args = sampleArgs(variant)[type] ?? {};
     const chosen = new Map<string, Wrapper>();
     const wrapped = wrapParts(args, (path) => chosen.set(path, stream.next().value).get(path) ?? "plain");

@@ -38,11 +38,11 @@ describe("a point in time on the command line", () => {
     expect(kinds).to.deep.equal(["latest", "backup", "time"]);
   });
 
-  it("reads every time that it prints", () => {
+  it("reads every time that it prints", async () => {
     const property = fc.property(
       fc.integer({ min: 0, max: nowMs }),
       (ms) => parseTime(zonedTimeText(ms), nowMs) === ms,
     );
-    fc.assert(property, propertyParameters("printed times"));
+    await fc.assert(property, propertyParameters("printed times"));
   });
 });

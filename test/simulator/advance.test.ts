@@ -47,7 +47,7 @@ describe("the time of a simulated world", function () {
   it("skips only the seconds in which nothing can happen", () => {
     const faults = (name: string) => fc.oneof({ weight: 3, arbitrary: anyFault(name) }, anyInterruption(name));
     return fc.assert(
-      fc.asyncProperty(trouble(faults, { min: 1, max: 2 }), fc.boolean(), async (given, isConverged) => {
+      fc.property(trouble(faults, { min: 1, max: 2 }), fc.boolean(), async (given, isConverged) => {
         const holder = memoryWorld(troubled(given));
         if (isConverged) await convergeOnce(holder, kubeadmDeclaration(given.size));
         const world = holder.read();

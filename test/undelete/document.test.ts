@@ -26,16 +26,16 @@ describe("a stored object", function () {
     expect(listFields(toProtobuf("apps/v1", "Deployment", json).subarray(4))?.[1]).to.deep.equal([2, message]);
   });
 
-  it("keeps any labels and finalizers through protobuf", () => {
+  it("keeps any labels and finalizers through protobuf", async () => {
     const labels = fc.dictionary(fc.string(), fc.string({ unit: "grapheme" }), { minKeys: 1 });
     const property = fc.property(labels, fc.array(fc.string(), { minLength: 1 }), (map, finalizers) => {
       const object = { apiVersion: "v1", kind: "Pod", metadata: { labels: { ...map }, finalizers } };
       expect(readDocument(toProtobuf("v1", "Pod", object))?.json).to.deep.equal(object);
     });
-    fc.assert(property, propertyParameters("undelete labels", { numRuns: 100 }));
+    await fc.assert(property, propertyParameters("undelete labels", { numRuns: 100 }));
   });
 
-  it("leads to a plan or a refusal when it is cut off or changed", () => {
+  it("leads to a plan or a refusal when it is cut off or changed", async () => {
     const asProtobuf = (value: Buffer): Buffer => {
       const { apiVersion, kind, metadata, spec } = JSON.parse(value.toString());
       return toProtobuf(apiVersion, kind, { metadata, ...(spec && { spec }) });
@@ -60,7 +60,7 @@ describe("a stored object", function () {
       }
       expect(renderUndeletePlan(found).join("")).not.to.match(/\p{Cc}/u);
     });
-    fc.assert(property, propertyParameters("undelete damage", { numRuns: 250 }));
+    await fc.assert(property, propertyParameters("undelete damage", { numRuns: 250 }));
   });
 });
 
@@ -70,13 +70,13 @@ describe("a reply of the API session", () => {
     expect(reply).to.deep.equal({ kind: "failed", message: "curl: (18) transfer closed" });
   });
 
-  it("is an answer only if curl succeeded and printed a status", () => {
+  it("is an answer only if curl succeeded and printed a status", async () => {
     const property = fc.property(fc.constantFrom("0", "7", ""), fc.string(), fc.nat(999), (code, body, status) => {
       const reply = parseReply(`${code} ${btoa(`${body}\n${status}`)}`);
       if (code === "0" && status >= 100 && status < 600)
         expect(reply).to.deep.equal({ kind: "answered", status, body });
       else expect(reply.kind).to.equal("failed");
     });
-    fc.assert(property, propertyParameters("api reply", { numRuns: 200 }));
+    await fc.assert(property, propertyParameters("api reply", { numRuns: 200 }));
   });
 });

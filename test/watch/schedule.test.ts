@@ -19,9 +19,9 @@ describe("parseEvery", () => {
 });
 
 describe("nextCheckMs", () => {
-  it("is the next multiple of the interval after now, counted from the first check", () => {
+  it("is the next multiple of the interval after now, counted from the first check", async () => {
     const whole = { min: 0, max: 1_000_000 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(whole), fc.integer({ min: 10, max: 9999 }), fc.integer(whole), (first, every, passed) => {
         const next = nextCheckMs(first, every, first + passed);
         expect((next - first) % (every * 1000)).to.equal(0);

@@ -34,9 +34,12 @@ function written(values: readonly JsonObject[]): readonly string[] {
 const hexOf = (struct: Struct) => Buffer.from(struct.serializeBinary()).toString("hex");
 
 describe("properties on the wire", () => {
-  const samples = fc
-    .sample(withoutPrototype, searchParameters("properties on the wire", { numRuns: 300 }))
-    .map((one) => JSON.parse(JSON.stringify(one)) as JsonObject);
+  let samples: JsonObject[];
+
+  before(async () => {
+    const values = await fc.sample(withoutPrototype, searchParameters("properties on the wire", { numRuns: 300 }));
+    samples = values.map((one) => JSON.parse(JSON.stringify(one)) as JsonObject);
+  });
 
   it("are written byte for byte as google-protobuf writes them", () => {
     expect(samples.map((one) => hexOf(structOf(one)))).to.deep.equal(written(samples));

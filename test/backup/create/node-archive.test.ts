@@ -152,7 +152,7 @@ describe("the archive of a node's files", function () {
     ]);
   });
 
-  it("passes only absolute paths on one line to the node, whatever a manifest contains", () => {
+  it("passes only absolute paths on one line to the node, whatever a manifest contains", async () => {
     const text = fc.string({
       unit: fc.constantFrom("/", "/a", "..", "\n", "\0", "=", ",", "--log-file", "'"),
       maxLength: 6,
@@ -166,6 +166,6 @@ describe("the archive of a node's files", function () {
       for (const path of [...(references?.files ?? []), ...(references?.unwanted ?? []), ...mounted])
         expect(path).to.match(/^(\/(?!\.\.(\/|$))[^/\p{Cc}]+)+$/u);
     };
-    expectHolds({ name: "paths of a manifest", inputs, check }, { numRuns: 300 });
+    await expectHolds({ name: "paths of a manifest", inputs, check }, { numRuns: 300 });
   });
 });

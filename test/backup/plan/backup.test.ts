@@ -58,8 +58,8 @@ describe("checkBackupDue", () => {
 });
 
 describe("chooseExpired", () => {
-  it("never expires the cluster's newest verified backups, or any backup of another cluster [guard: prune-newest-backups]", () => {
-    expectHolds(keepsNewestBackups);
+  it("never expires the cluster's newest verified backups, or any backup of another cluster [guard: prune-newest-backups]", async () => {
+    await expectHolds(keepsNewestBackups);
   });
 
   it("counts neither another cluster's backup nor one from the future [guard: prune-other-cluster-id, prune-behind-future-backup]", () => {

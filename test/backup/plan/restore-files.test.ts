@@ -92,7 +92,7 @@ describe("the files of a restore", () => {
   it("lists a damaged archive or rejects it with a hint", async () => {
     const whole = await tarOf(inBackup);
     const offset = fc.nat(whole.length - 1);
-    const property = fc.asyncProperty(offset, offset, fc.nat(255), async (length, at, value) => {
+    const property = fc.property(offset, offset, fc.nat(255), async (length, at, value) => {
       const damaged = Buffer.from(whole).fill(value, at, at + 1);
       const result: unknown = await listBytes(damaged.subarray(0, length + 1)).catch((error: unknown) => error);
       expect(result instanceof Map || (isRecoveryError(result) && result.hint !== undefined)).to.equal(true);

@@ -63,7 +63,7 @@ describe("expiredBackups", () => {
     expect(afterTaking(records, recordAt(startMs + 430 * dayMs))).to.not.include(before.at(-1));
   });
 
-  it("never removes the verified backup, a later one, or the only backup of a covered hour or day [guard: prune-verified-or-later-backup]", () => {
+  it("never removes the verified backup, a later one, or the only backup of a covered hour or day [guard: prune-verified-or-later-backup]", async () => {
     const count = fc.integer({ min: 0, max: 30 });
     const ages = fc.uniqueArray(fc.integer({ min: -100, max: 20_000 }), { minLength: 1, maxLength: 40 });
     const retentions = fc.record({ hours: count, days: count, weeks: count });
@@ -80,6 +80,6 @@ describe("expiredBackups", () => {
         if (ageMs <= retention.days * dayMs) expect(hasKeptIn("20260105".length)).to.equal(true);
       }
     });
-    fc.assert(property, propertyParameters("retention"));
+    await fc.assert(property, propertyParameters("retention"));
   });
 });

@@ -63,7 +63,7 @@ describe("a node's archive", () => {
     const tar = await tarOf({ ...configs, "/link": { link: "etc" }, [`/${"long/".repeat(60)}name`]: "x" });
     const place = fc.nat(tar.length - 1);
     await fc.assert(
-      fc.asyncProperty(place, fc.nat(255), fc.option(place, { nil: undefined, freq: 2 }), async (at, byte, end) => {
+      fc.property(place, fc.nat(255), fc.option(place, { nil: undefined, freq: 2 }), async (at, byte, end) => {
         const damaged = Buffer.from(tar)
           .fill(byte, at, at + 1)
           .subarray(0, end);

@@ -85,7 +85,7 @@ describe("the backups in a store", () => {
     const text = fs.readFileSync(file, "utf8");
     const edits = fc.tuple(fc.nat(text.length), fc.string(), fc.nat(9));
     const edited = edits.map(([at, added, cut]) => text.slice(0, at) + added + text.slice(at + cut));
-    const property = fc.asyncProperty(fc.oneof(edited, fc.json()), async (content) => {
+    const property = fc.property(fc.oneof(edited, fc.json()), async (content) => {
       fs.writeFileSync(file, content);
       const { records, unreadable } = await listPolicyBackups(store());
       expect(records.length + unreadable.length).to.equal(1);

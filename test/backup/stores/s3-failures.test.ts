@@ -140,7 +140,7 @@ describe("the S3 store on a failing server", () => {
   it("returns the whole listing or an error, wherever the listing is cut", async () => {
     let body = "";
     const { store } = await serve(() => [200, body]);
-    const property = fc.asyncProperty(fc.nat(listing.length), fc.string(), async (length, noise) => {
+    const property = fc.property(fc.nat(listing.length), fc.string(), async (length, noise) => {
       body = listing.slice(0, length) + noise;
       const result = await store.list("").catch((error: unknown) => error);
       if (!isRecoveryError(result)) expect(result).to.deep.equal([{ key: "a", bytes: 3 }]);

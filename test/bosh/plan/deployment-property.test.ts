@@ -3,7 +3,7 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
 import type { BoshStep } from "../../../src/bosh/step";
-import { expectHolds, propertyTimeoutMs, searchParameters } from "../../property/parameters";
+import { expectHolds, propertyTimeoutMs, runProperty, searchParameters } from "../../property/parameters";
 import { masters } from "./builders";
 import { checkers, keepsRule, type Planner } from "./deployment-rules";
 
@@ -91,10 +91,10 @@ describe("planBoshDeployment, for every observation", function () {
     it(`keeps the rule: ${rule}`, () => expectHolds(keepsRule(rule, checker, planBoshDeployment), { numRuns }));
 
     for (const [position, planner] of (broken[rule] ?? []).entries()) {
-      it(`is caught breaking the rule: ${rule} (${position + 1})`, () => {
+      it(`is caught breaking the rule: ${rule} (${position + 1})`, async () => {
         const { inputs, check } = keepsRule(rule, checker, planner);
         const parameters = searchParameters(`planBoshDeployment: wrong in ${rule} ${position}`, { numRuns });
-        expect(fc.check(fc.property(inputs, check), parameters).failed).to.equal(true);
+        expect((await runProperty(fc.property(inputs, check), parameters)).failed).to.equal(true);
       });
     }
   }

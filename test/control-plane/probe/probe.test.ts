@@ -139,8 +139,8 @@ describe("parseProbe on a real node with other faults", () => {
 });
 
 describe("parseProbe on damaged output", () => {
-  it("invents no data from output that is truncated at any position", () => {
-    expectHolds(survivesCut, { numRuns: 150 });
+  it("invents no data from output that is truncated at any position", async () => {
+    await expectHolds(survivesCut, { numRuns: 150 });
   });
 
   it("loses the truncated section, but none of the earlier sections", () => {
@@ -154,16 +154,16 @@ describe("parseProbe on damaged output", () => {
     expect(parse(Buffer.from(intactOutput.toString("latin1").replaceAll("\n", "\r\n"), "latin1"))).to.deep.equal(truth);
   });
 
-  it("detects missing bytes in a section", () => {
-    expectHolds(noticesHole, { numRuns: 150 });
+  it("detects missing bytes in a section", async () => {
+    await expectHolds(noticesHole, { numRuns: 150 });
   });
 
-  it("never throws on random bytes, and observes nothing in them", () => {
-    expectHolds(seesNothingInGarbage);
+  it("never throws on random bytes, and observes nothing in them", async () => {
+    await expectHolds(seesNothingInGarbage);
   });
 
-  it("never throws when bytes of a real output are changed", () => {
-    expectHolds(survivesChangedBytes, { numRuns: 100 });
+  it("never throws when bytes of a real output are changed", async () => {
+    await expectHolds(survivesChangedBytes, { numRuns: 100 });
   });
 
   it("keeps a container whose namespace is damaged, and loses no section", () => {

@@ -133,7 +133,7 @@ describe("salvage", function () {
   });
 
   for (const [kind, damage] of Object.entries(databaseDamage))
-    it(`loses nothing with a recent backup, and otherwise reports each loss, after ${kind}`, () => {
+    it(`loses nothing with a recent backup, and otherwise reports each loss, after ${kind}`, async () => {
       const property = fc.property(fc.noShrink(fc.noBias(fc.nat())), (seed) => {
         const random = createPrng(String(seed));
         const damaged = damage(member, random);
@@ -149,7 +149,7 @@ describe("salvage", function () {
         ].entries())
           expect(run({ ...damaged, ...more }).unreported, `case ${index}`).to.deep.equal([]);
       });
-      fc.assert(property, propertyParameters(kind, { numRuns: 3 }));
+      await fc.assert(property, propertyParameters(kind, { numRuns: 3 }));
     });
 
   for (const [bucket, text] of [
@@ -170,7 +170,7 @@ describe("salvage", function () {
       for (const source of [salvaged, written]) source.close();
     });
 
-  it("writes a readable snapshot or gives an input error, whichever bytes of the database are changed", () => {
+  it("writes a readable snapshot or gives an input error, whichever bytes of the database are changed", async () => {
     const pages = Math.floor(usedLength(member.database) / pageBytes);
     // Most of a page's structure is at its start.
     const change = fc.tuple(fc.noBias(fc.nat(pages)), fc.oneof(fc.nat(200), fc.nat(pageBytes - 1)), fc.nat(255));
@@ -187,6 +187,6 @@ describe("salvage", function () {
         if (!isRecoveryError(error) || !error.message.includes("does not list")) throw error;
       }
     });
-    fc.assert(property, propertyParameters("changed bytes", { numRuns: 20 }));
+    await fc.assert(property, propertyParameters("changed bytes", { numRuns: 20 }));
   });
 });

@@ -9,11 +9,11 @@ import { rebuildSmallHistory } from "./small-history";
 describe("salvage of short histories", function () {
   this.timeout(propertyTimeoutMs);
 
-  it("lists every wrong key, or reports its last write as lost", () => {
+  it("lists every wrong key, or reports its last write as lost", async () => {
     const property = fc.property(fc.noShrink(fc.noBias(fc.nat())), (seed) => {
       const { unreported, describe } = rebuildSmallHistory(createPrng(String(seed)));
       expect(unreported, unreported.length > 0 ? describe() : "").to.deep.equal([]);
     });
-    fc.assert(property, propertyParameters("short histories", { numRuns: 300 }));
+    await fc.assert(property, propertyParameters("short histories", { numRuns: 300 }));
   });
 });

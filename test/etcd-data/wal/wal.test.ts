@@ -117,7 +117,7 @@ describe("the WAL reader", () => {
     expect(valuesIn(new WalWriter(100).add(requests))).to.deep.equal(["leased"]);
   });
 
-  it("returns only original entries from a damaged log of real etcd", () => {
+  it("returns only original entries from a damaged log of real etcd", async () => {
     const { walName, wal } = recordedMember();
     const intact = wal.subarray(0, usedLength(wal) + 8);
     const entriesOf = (bytes: Buffer) => {
@@ -135,10 +135,10 @@ describe("the WAL reader", () => {
       expect(entries.filter(({ index, data }) => original.get(index)?.equals(data) !== true)).to.deep.equal([]);
       if (end === null) expect(entries.length).to.be.at.least(original.size - 5 * changes.length);
     });
-    fc.assert(property, propertyParameters("damaged WAL", { numRuns: 60 }));
+    await fc.assert(property, propertyParameters("damaged WAL", { numRuns: 60 }));
   });
 
-  it("reads requests of random bytes without an error", () => {
+  it("reads requests of random bytes without an error", async () => {
     const valid = swap("/key", 300, "value");
     const changed = fc.array(fc.tuple(fc.nat(valid.length - 1), fc.nat(255)), { maxLength: 4 }).map((changes) => {
       const bytes = Buffer.from(valid);
@@ -155,6 +155,6 @@ describe("the WAL reader", () => {
     const property = fc.property(requests, (list) => {
       expect(valuesIn(new WalWriter().add([put("/first", "first"), ...list]))[0]).to.equal("first");
     });
-    fc.assert(property, propertyParameters("random requests"));
+    await fc.assert(property, propertyParameters("random requests"));
   });
 });

@@ -184,8 +184,8 @@ describe("parseManifest", () => {
     });
   }
 
-  it("never throws, for any input", () => {
-    expectHolds(readsAnyManifest);
-    expectHolds(readsAnyManifestBytes);
+  it("never throws, for any input", async () => {
+    await expectHolds(readsAnyManifest);
+    await expectHolds(readsAnyManifestBytes);
   });
 });

@@ -164,9 +164,8 @@ describe("ansible-inventory --list", function () {
   for (const format of ["ini", "yaml"] as const) {
     it(`reads generated inventories in ${format} as quorate does`, async () => {
       const render = format === "ini" ? renderIniInventory : renderYamlInventory;
-      for (const [index, inventory] of fc
-        .sample(inventories(format), propertyParameters(`Ansible: inventories in ${format}`, { numRuns: 12 }))
-        .entries()) {
+      const parameters = propertyParameters(`Ansible: inventories in ${format}`, { numRuns: 12 });
+      for (const [index, inventory] of (await fc.sample(inventories(format), parameters)).entries()) {
         const path = join(folder, `generated-${index}.${format === "ini" ? "ini" : "yml"}`);
         const text = render(inventory);
         writeFileSync(path, text);
