@@ -24,6 +24,8 @@ export const core: readonly CoreEntry[] = [
     only: /restores from the other survivor/,
   },
   { name: "incident: a zone outage (simulated)", file: "simulator/drill/zone-outage.test.ts" },
+  { name: "Pulumi CLI: the incidents, simulated", file: "real/clis/incidents.test.ts" },
+  { name: "Pulumi CLI: broken static pods and a lost job directory", file: "real/lab/pulumi-incidents.test.ts" },
   {
     name: "a lost quorum",
     file: "real/lab/lost-quorum.test.ts",

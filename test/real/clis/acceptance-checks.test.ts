@@ -7,6 +7,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { ChecksProject } from "../../engine/fixture/checks-project";
 import { skip } from "../../skip";
+import { hasPulumi } from "./pulumi-cli";
 
 const { version } = require("@pulumi/command/package.json") as { readonly version: string };
 const pluginFolder = `plugins/resource-command-v${version}`;
@@ -19,7 +20,7 @@ describe("AcceptanceChecks under the Pulumi CLI", function () {
   let project: ChecksProject;
 
   before(function () {
-    if (spawnSync("pulumi", ["version"]).status === 0 && fs.existsSync(installedPlugin)) return;
+    if (hasPulumi() && fs.existsSync(installedPlugin)) return;
     skip(this, `needs pulumi on PATH and \`pulumi plugin install resource command ${version}\``);
   });
   beforeEach(() => {

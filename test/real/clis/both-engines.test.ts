@@ -1,14 +1,13 @@
 // Runs the kubeadm stack in a simulated world under the real Pulumi CLI and the embedded engine. Each continues from the other's state.
 
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import type { Fault } from "../../../src/simulator";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
-import { skip } from "../../skip";
 import type { Project } from "../lab/project";
 import { waitUntil } from "../lab/wait-until";
+import { needPulumi } from "./pulumi-cli";
 
 const misspelled: Fault = {
   kind: "manifest-set",
@@ -41,8 +40,7 @@ describe("the kubeadm stack under the Pulumi CLI and the embedded engine", funct
   const pulumi = (...args: readonly string[]) => project.startPulumi(args).ended;
 
   before(async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0)
-      skip(this, "no pulumi on PATH, so the kubeadm stack was not run through both engines");
+    needPulumi(this);
     ({ project, inject } = createSimulatedControlPlane("both"));
   });
   after(() => project?.remove());

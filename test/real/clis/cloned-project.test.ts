@@ -1,17 +1,16 @@
 // A project from `init`, cloned on another machine, under the Pulumi CLI.
 
-import { spawnSync } from "node:child_process";
 import { expect } from "chai";
 import { writeProject } from "../../../src/project/write-project";
-import { skip } from "../../skip";
 import { packTarball, Workstation } from "../workstation";
+import { needPulumi } from "./pulumi-cli";
 
 describe("a cloned project under the Pulumi CLI", function () {
   this.timeout(10 * 60_000);
   let colleague: Workstation;
 
   before(function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH");
+    needPulumi(this);
     colleague = new Workstation();
     colleague.runOnline(`npm install -g ${packTarball(colleague.home)}`);
     writeProject(colleague.at("site"));

@@ -1,13 +1,12 @@
 // Consents under the real Pulumi CLI: `pulumi preview` shows a risk, and `pulumi up` takes its ID from a stack config or a program.
 
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { programOf } from "../../conformance/previews/cases";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
-import { skip } from "../../skip";
 import { expectExit } from "../lab/project";
+import { needPulumi } from "./pulumi-cli";
 
 const idsIn = (text: string) => [...new Set(text.match(/revert-setting-[0-9a-f]{10}/g))];
 
@@ -20,7 +19,7 @@ describe("consents under the Pulumi CLI", function () {
   const upgrade = () => site.inject({ kind: "owner-upgraded", node: "cp-0", kubernetes: "v1.33.4" });
 
   before(function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH");
+    needPulumi(this);
   });
   beforeEach(() => {
     site = createSimulatedControlPlane("prod");

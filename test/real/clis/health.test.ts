@@ -1,6 +1,5 @@
 // Ill health, saved plans and verdicts under the real Pulumi CLI, with a program that declares no files, renewal, backups or etcd.
 
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
@@ -8,8 +7,8 @@ import { openWorldFile } from "../../../src/simulator";
 import { worldAfter } from "../../conformance/previews/cases";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { misspeltScheduler } from "../../simulator/worlds";
-import { skip } from "../../skip";
 import { expectExit } from "../lab/project";
+import { needPulumi } from "./pulumi-cli";
 
 const onAllNodes = (fault: object) => ["cp-0", "cp-1", "cp-2"].map((node) => ({ ...fault, node }));
 const stopped = { kind: "service-stopped", node: "cp-2", service: "kubelet" } as const;
@@ -45,7 +44,7 @@ describe("the health of a control plane under the Pulumi CLI", function () {
     );
 
   before(async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH");
+    needPulumi(this);
     site = createSimulatedControlPlane("own");
     fs.rmSync(inProject("stacks/Pulumi.own.yaml"));
     write();
@@ -86,9 +85,18 @@ describe("the health of a control plane under the Pulumi CLI", function () {
     expectExit(await site.project.preview("--expect-no-changes"), 0);
   });
 
-  it("does not apply --exclude to a view, but leaves an ignored part alone", async () => {
+  it("lets --exclude spare every row of a preview", async () => {
     await startFrom(misspeltScheduler("cp-0"), stopped);
-    expect(expectExit(await pulumi("preview", "--exclude", "**cp-2/kubelet**"), 0)).to.contain("cp-2: start kubelet");
+    const { steps } = JSON.parse(expectExit(await pulumi("preview", "--json"), 0));
+    const rows = steps.filter(({ op }) => op === "update").map(({ urn }) => urn);
+    expect(rows).to.have.length(1);
+    const before = [node("cp-0"), node("cp-2")];
+    expectExit(await up("--exclude", rows[0]), 0);
+    expect([node("cp-0"), node("cp-2")]).to.deep.equal(before);
+  });
+
+  it("leaves an ignored part alone", async () => {
+    await startFrom(misspeltScheduler("cp-0"), stopped);
     write("", `{ ignoreChanges: ['nodes["cp-2"].services.kubelet'] }`);
     expectExit(await up(), 0);
     expect(node("cp-2").services.kubelet.state).to.equal("stopped");

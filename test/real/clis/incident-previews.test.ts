@@ -1,6 +1,5 @@
 // Previews incidents under the real Pulumi CLI. docs/how-to/pulumi-cli.md shows the same previews.
 
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
@@ -9,10 +8,10 @@ import { servePracticeDirector } from "../../../src/bosh/simulated/practice";
 import { pksBrokenMaster, pksDeploymentName } from "../../../src/bosh/simulated/scenarios";
 import { createSimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { misspeltScheduler } from "../../simulator/worlds";
-import { skip } from "../../skip";
 import { pksProject } from "../lab/etcd-project";
 import { labOrSkip, openPksLab, openTimeoutMs, waitUntil } from "../lab/lab";
 import { expectExit, Project } from "../lab/project";
+import { needPulumi } from "./pulumi-cli";
 
 const guide = fs.readFileSync(path.join(__dirname, "../../../docs/how-to/pulumi-cli.md"), "utf8");
 
@@ -20,7 +19,7 @@ describe("`pulumi preview` of an incident", function () {
   this.timeout(openTimeoutMs);
   let project: Project;
   before(function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH");
+    needPulumi(this);
   });
   afterEach(() => project?.remove());
 

@@ -1,6 +1,5 @@
 // Earlier versions of `capture` wrote `quorate:masters: null`. The Pulumi CLI must still load such a stack config file.
 
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
@@ -8,14 +7,14 @@ import { stringify } from "yaml";
 import { systemClock } from "../../../src/adapters/system-clock";
 import { servePracticeDirector } from "../../../src/bosh/simulated/practice";
 import { pksBrokenMaster, pksDeploymentName } from "../../../src/bosh/simulated/scenarios";
-import { skip } from "../../skip";
 import { expectExit, Project } from "../lab/project";
+import { needPulumi } from "./pulumi-cli";
 
 describe("a pks stack config file with `quorate:masters: null`", function () {
   this.timeout(600_000);
 
   it("loads under the Pulumi CLI, with the default group of masters", async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH");
+    needPulumi(this);
     const authentication = { kind: "basic", client: "ops_manager", secret: "not-a-secret" } as const;
     const options = {
       scenario: "pks-lost-job-directory",

@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
-import { skip } from "../../skip";
+import { needPulumi } from "./pulumi-cli";
 
 const repository = path.resolve(__dirname, "../../..");
 const plugin = path.join(repository, "dist/provider/pulumi-resource-quorate");
@@ -14,7 +14,7 @@ describe("the package under the Pulumi CLI", function () {
   this.timeout(300_000);
   let folder = "";
   before(function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH, so no SDK was generated");
+    needPulumi(this);
     folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-sdk-"));
   });
   after(() => {

@@ -1,15 +1,14 @@
 // Runs the documented commands of the Pulumi CLI as printed, on a terminal.
 
-import { spawnSync } from "node:child_process";
 import { pulumiPages } from "../../pages/pulumi-pages";
 import { SimulatedSite } from "../../pages/simulated-site";
 import { typePage } from "../../pages/typed-row";
-import { skip } from "../../skip";
+import { needPulumi } from "./pulumi-cli";
 
 describe("documented commands of the Pulumi CLI", function () {
   this.timeout(600_000);
   before(function () {
-    if (spawnSync("sh", ["-c", "command -v pulumi"]).status !== 0) skip(this, "no pulumi on PATH");
+    needPulumi(this);
   });
 
   for (const [name, rows] of Object.entries(pulumiPages))

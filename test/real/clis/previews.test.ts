@@ -1,14 +1,13 @@
 // Runs a hand-written program under the real Pulumi CLI: its previews, and the resource options.
 
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { openWorldFile } from "../../../src/simulator";
 import { previewCases, programOf, recordingOf, worldAfter } from "../../conformance/previews/cases";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
-import { skip } from "../../skip";
 import { expectExit } from "../lab/project";
+import { needPulumi } from "./pulumi-cli";
 
 const urnOf = (name) => `urn:pulumi:own::quorate::quorate:index:ControlPlane::${name}`;
 
@@ -24,7 +23,7 @@ describe("a hand-written program under the Pulumi CLI", function () {
   const controlPlane = () => state().checkpoint.latest.resources.find(({ type }) => type.endsWith(":ControlPlane"));
 
   before(async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH");
+    needPulumi(this);
     site = createSimulatedControlPlane("own");
     fs.rmSync(inProject("stacks/Pulumi.own.yaml"));
     Object.assign(site.project.environment, { PULUMI_DEBUG_GRPC: inProject("calls.jsonl") });

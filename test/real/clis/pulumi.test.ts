@@ -6,14 +6,13 @@ import { quorate } from "../../conformance/in-process";
 import { readStep } from "../../conformance/recording";
 import { prepare } from "../../conformance/scenarios";
 import { Workspace } from "../../conformance/workspace";
-import { skip } from "../../skip";
+import { needPulumi } from "./pulumi-cli";
 
 describe("the Pulumi CLI and the embedded engine", function () {
   this.timeout(300_000);
 
   it("continue from each other's state", async function () {
-    const found = spawnSync("pulumi", ["version"], { encoding: "utf8" });
-    if (found.status !== 0) skip(this, "no pulumi on PATH, so the stacks were not run through both engines");
+    needPulumi(this);
     const workspace = new Workspace("basic", "recorded");
     try {
       const step = readStep("basic", "03-up-first");

@@ -8,8 +8,8 @@ import { advance, injectFault, openWorldFile } from "../../../src/simulator";
 import { runInProcess } from "../../cli/in-process";
 import { copySite, releases, repository, type Site } from "../../compat/site";
 import { misspeltScheduler } from "../../simulator/worlds";
-import { skip } from "../../skip";
 import { expectExit } from "../lab/project";
+import { needPulumi } from "./pulumi-cli";
 
 /** Two screens of a terminal with 50 lines. */
 const diffLinesMax = 100;
@@ -18,7 +18,7 @@ describe("both engines on a released state", function () {
   this.timeout(900_000);
   let site: Site;
   before(function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH");
+    needPulumi(this);
   });
   afterEach(() => site?.remove());
 

@@ -12,18 +12,18 @@ import { packageRoot } from "../../../src/core/package-root";
 import { injectFault, openWorldFile } from "../../../src/simulator";
 import { stackEngine } from "../../../src/stack/choose-engine";
 import { findPulumi } from "../../../src/stack/pulumi/pulumi-cli";
-import { skip } from "../../skip";
 import { OwnStack, s3Backend } from "../../stack/own-stack";
 import { recordingFile, useRemoteStack } from "../../stack/remote-contract";
 import { useS3 } from "../etcd/s3-server";
 import { runProcess } from "../lab/run-process";
+import { needPulumi } from "./pulumi-cli";
 
 describe("quorate on a stack that needs the Pulumi CLI", function () {
   this.timeout(600_000);
   const directory = findPulumi(process.env) ?? "";
   let site: OwnStack;
   before(function () {
-    if (directory === "") skip(this, "no pulumi on PATH, so no stack was run through it");
+    needPulumi(this);
   });
   beforeEach(() => {
     site = new OwnStack();

@@ -8,15 +8,14 @@ import { expect } from "chai";
 import { packageRoot } from "../../../src/core/package-root";
 import { simulatedFleet } from "../../cli/simulated-fleet";
 import { createSimulatedControlPlane } from "../../scenarios/simulated-control-plane";
-import { skip } from "../../skip";
 import { expectExit } from "../lab/project";
+import { needPulumi } from "./pulumi-cli";
 
 describe("QUORATE_VERBOSE under the Pulumi CLI", function () {
   this.timeout(600_000);
 
   before(function () {
-    if (spawnSync("pulumi", ["version"]).status === 0) return;
-    skip(this, "no pulumi on PATH");
+    needPulumi(this);
   });
 
   it("shows the provider's log in the diagnostics, and notes that destroy changes no nodes", async () => {

@@ -1,13 +1,12 @@
 // Adopts an undeclared control plane, starting from an empty directory and the packed package. `init` writes the whole declaration,
 // the first `up` changes nothing, and a later `up` replaces a member that lost its data.
 
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { parse } from "yaml";
 import { chooseCases } from "../../matrix";
-import { skip } from "../../skip";
+import { needPulumi } from "../clis/pulumi-cli";
 import type { EtcdLab } from "./etcd-lab";
 import { loseData } from "./kubeadm-etcd";
 import {
@@ -123,8 +122,7 @@ describe("an undeclared control plane: three kubeadm nodes", function () {
   });
 
   it("is repaired by the Pulumi CLI, if installed, from the same directory and state", async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0)
-      return skip(this, "no pulumi on PATH, so the adopted project was not run by it");
+    needPulumi(this);
     const pulumi = (code: number, ...words: readonly string[]) => {
       const { exitCode, output } = project.pulumi(...words, "--stack", "prod");
       expect(exitCode, output).to.equal(code);

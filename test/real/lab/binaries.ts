@@ -21,6 +21,7 @@ export type Component =
   | "etcd-3.7"
   | "crictl"
   | "crictl-1.37"
+  | "pulumi"
   | "pause"
   | "coredns"
   | "workload";

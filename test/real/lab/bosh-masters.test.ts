@@ -3,8 +3,8 @@
 
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
-import { skip } from "../../skip";
-import { BoshProject, expectExit, expectFailure, hasPulumi } from "./bosh-project";
+import { needPulumi } from "../clis/pulumi-cli";
+import { BoshProject, expectExit, expectFailure } from "./bosh-project";
 import { labOrSkip, openPksLab, openTimeoutMs, type PksLab } from "./lab";
 import { installFluentd, type LabDirector, serveLabDirector } from "./pks-director";
 
@@ -56,7 +56,7 @@ describe("the repair of PKS masters", function () {
   };
 
   it("ends a lost job directory and lost etcd data in one `pulumi up`", async function () {
-    if (!hasPulumi) skip(this, "no pulumi CLI in PATH");
+    needPulumi(this);
     await open();
     await project.declare();
     await expectExit(project.anyUp(), 0);

@@ -1,19 +1,17 @@
 // A project that declares the PKS lab's masters by deployment and instance, without addresses, and reaches them through the director.
 
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
+import { hasPulumi } from "../clis/pulumi-cli";
 import type { PksLab } from "./lab";
 import { type LabDirector, labDeployment, labSecret } from "./pks-director";
 import { type CommandEnd, Project, type RunningCommand } from "./project";
 
-export const hasPulumi = spawnSync("pulumi", ["version"]).status === 0;
-
 /** A project with one stack, `pks`, and its own state. */
 export class BoshProject {
-  private readonly project = new Project("pks");
+  readonly project = new Project("pks");
   private isMade = false;
 
   constructor(
@@ -76,7 +74,7 @@ export class BoshProject {
 
   /** Runs `up` with the Pulumi CLI if it is installed. */
   anyUp(): Promise<CommandEnd> {
-    return hasPulumi ? this.project.startPulumi(["up", "--yes"], this.environment()).ended : this.up();
+    return hasPulumi() ? this.project.startPulumi(["up", "--yes"], this.environment()).ended : this.up();
   }
 
   /** Starts `quorate <args>` on the stack. */
@@ -90,7 +88,8 @@ export class BoshProject {
     return this.project.start(words, { ...this.environment(), ...gateway }, homeSsh).ended;
   }
 
-  private environment(): NodeJS.ProcessEnv {
+  /** Returns the variables that lead to the director. */
+  environment(): NodeJS.ProcessEnv {
     return {
       XDG_STATE_HOME: path.join(this.folder, "xdg"),
       BOSH_ENVIRONMENT: `https://127.0.0.1:${this.front.served.port}`,

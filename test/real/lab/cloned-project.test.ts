@@ -1,12 +1,12 @@
 // One operator runs `init` and commits. A colleague clones the project to another path, and repairs a wiped member from a machine
 // whose only network is the lab's.
 
-import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { skip } from "../../skip";
+import { needPulumi } from "../clis/pulumi-cli";
 import { packTarball, Workstation } from "../workstation";
 import type { EtcdLab } from "./etcd-lab";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs } from "./lab";
@@ -90,7 +90,7 @@ describe("a project cloned on a colleague's machine", function () {
   });
 
   it("repairs a wiped member with the Pulumi CLI, if installed", async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) return skip(this, "no pulumi on PATH");
+    needPulumi(this);
     await wipeMember(1);
     inClone("rm -rf node_modules && npm ci && pulumi up --yes --skip-preview");
     await lab.waitHealthy();

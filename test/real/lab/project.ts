@@ -75,7 +75,8 @@ export class Project {
     return this.spawn("pulumi", [...args, ...stack, "--non-interactive"], { PULUMI_SKIP_UPDATE_CHECK: "true", ...env });
   }
 
-  private spawn(program: string, args: readonly string[], env: NodeJS.ProcessEnv): RunningCommand {
+  /** Starts a program in the project, with its backend and passphrase. */
+  spawn(program: string, args: readonly string[], env: NodeJS.ProcessEnv): RunningCommand {
     const child = spawn(program, args, {
       cwd: this.folder,
       env: { ...process.env, ...this.environment, ...env },

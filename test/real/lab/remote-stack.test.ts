@@ -3,9 +3,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { findPulumi } from "../../../src/stack/pulumi/pulumi-cli";
-import { skip } from "../../skip";
 import { s3Backend } from "../../stack/own-stack";
+import { needPulumi } from "../clis/pulumi-cli";
 import { useS3 } from "../etcd/s3-server";
 import { type LabHost, labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
 import { expectExit, Project } from "./project";
@@ -55,7 +54,7 @@ describe("a hand-written program with an s3:// backend and a second provider", f
     );
 
   before(async function () {
-    if (findPulumi(process.env) === undefined) skip(this, "no pulumi on PATH, so no remote stack ran on real hosts");
+    needPulumi(this);
     this.timeout(openTimeoutMs);
     lab = labOrSkip(this, await openSystemdEtcdLab({ etcdVersion: "3.5" }));
     project = new Project("prod");

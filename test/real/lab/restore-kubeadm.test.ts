@@ -5,8 +5,8 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
 import { skip } from "../../skip";
+import { needPulumi } from "../clis/pulumi-cli";
 import { useS3 } from "../etcd/s3-server";
-import { hasPulumi } from "./bosh-project";
 import { declare, extendEtcd } from "./etcd-project";
 import { initAgain } from "./kubeadm-cluster";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
@@ -100,7 +100,7 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
 
     if (nodes === 1)
       it("runs a declared restore of a backup's ID under the Pulumi CLI", async function () {
-        if (!hasPulumi) skip(this, "the Pulumi CLI is not installed");
+        needPulumi(this);
         const host = lab.hosts[0] ?? expect.fail("the lab has no host");
         const pulumi = async (...args: readonly string[]) => expectExit(await project.startPulumi(args).ended, 0);
         const { details } = JSON.parse(await project.succeed("backup", "create", "-s", project.stack, "--json"));
