@@ -82,7 +82,9 @@ export const resurrectionConfig = z
       configs: z
         .record(z.string(), z.strictObject({ rules: z.array(resurrectionRule).describe("The rules of this config.") }))
         .optional()
-        .describe("Resurrection configs by name. Configs with other names are not changed."),
+        .describe(
+          "Resurrection configs by name. Another config is never changed, but is a difference if it disables more of the deployment.",
+        ),
     }),
   ])
   .describe(
@@ -129,7 +131,7 @@ export function quorumGroupsOf(groups: readonly string[]): Readonly<Record<strin
   return Object.fromEntries(groups.map((group) => [group, {}]));
 }
 
-/** Declares the BOSH resurrector's settings, which must be in sync before any repair starts. Returns undefined if they are unmanaged. */
+/** Declares the BOSH resurrector's settings, which are corrected before any repair starts. Returns undefined if they are unmanaged. */
 export function declareResurrector(
   access: ReturnType<typeof directorOf>,
   config: z.infer<typeof resurrectionConfig>,

@@ -90,6 +90,20 @@ export const boshReasons = {
       "Another operator or a scheduled job started that run. Quorate cannot check whether a run on another machine is still active.",
     act: "Wait for that run. If it is no longer running, run `quorate up` on that machine, or remove the pause with the command in the message.",
   },
+  "resurrection-overridden": {
+    meaning:
+      "Resurrection is declared on, but an undeclared resurrection config disables it. That config is not changed.",
+    cause:
+      "An operator or a tool wrote the config, often for maintenance. One disabled rule wins over the switch and all enabled rules.",
+    act: "Read it with `bosh config --type=resurrection --name=NAME`. Remove it if its owner no longer needs it, or declare it under `configs`.",
+    avoid: "Do not add a config with `enabled: true`: it overrides nothing.",
+  },
+  "resurrection-unknown": {
+    meaning: "It is unknown whether the director resurrects as declared.",
+    cause:
+      "A resurrection config cannot be parsed, a deployment cannot be listed, or the director does not report the switch to this client.",
+    act: "Correct or remove the named config. For the switch, use a client with the bosh.admin scope and director 270.8 or newer, or set `quorate:resurrection` to `false`.",
+  },
   "stop-unexplained": {
     meaning: "An unfinished task left the instance stopped, and it is unclear whether it should stay stopped.",
     cause:

@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import type { Component } from "./foundation-components";
+import type { ResurrectionVerdict } from "./resurrection";
 
 export const foundationRules = [
   "external-load-balancer",
@@ -132,8 +133,5 @@ export interface FoundationObservation {
   /** Absent when a declaration is checked without the director. */
   readonly layout?: FoundationLayout;
   readonly instances: readonly { readonly group: string; readonly zone: string | undefined }[];
-  /** Undefined if the director does not report it to this client. */
-  readonly isResurrectionOn: boolean | undefined;
-  /** Instance groups for which a rule disables resurrection. Sorted. */
-  readonly groupsNotResurrected: readonly string[];
+  readonly resurrection: ResurrectionVerdict;
 }

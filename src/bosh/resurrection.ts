@@ -4,10 +4,8 @@
 
 import { stringify as stringifyYaml } from "yaml";
 import { z } from "zod";
-import { inputError, isRecoveryError } from "../core/errors";
-import { plainMessages } from "../core/mistake";
-import { parseYamlText } from "../core/yaml-text";
-import type { DirectorConfig, IsHolderAlive, PauseHolder } from "./director-access";
+import { quoteWord } from "../core/quote";
+import type { PauseHolder } from "./director-access";
 
 const names = z
   .array(z.string().min(1, "must not be empty"))
@@ -24,8 +22,6 @@ const filterSchema = z
     description: "Selects the instances for a rule. If both lists are given, both must match.",
   });
 
-export type ResurrectionFilter = Readonly<z.infer<typeof filterSchema>>;
-
 export const resurrectionRuleSchema = z
   .strictObject({
     enabled: z.boolean().describe("Whether the resurrector may recreate the matching instances."),
@@ -38,13 +34,30 @@ export const resurrectionRuleSchema = z
       "A resurrection rule. If several rules match an instance, it is resurrected only if all of them are enabled.",
   });
 
-export type ResurrectionRule = Readonly<z.infer<typeof resurrectionRuleSchema>>;
+/** A stored config may have one string in place of a list. The health monitor then matches every name that the string contains. */
+export type FilterNames = readonly string[] | string;
+
+export interface ResurrectionFilter {
+  readonly deployments?: FilterNames | undefined;
+  readonly instanceGroups?: FilterNames | undefined;
+}
+
+export interface ResurrectionRule {
+  readonly enabled: boolean;
+  readonly include?: ResurrectionFilter | undefined;
+  readonly exclude?: ResurrectionFilter | undefined;
+}
 
 export interface ResurrectionConfig {
   readonly name: string;
   /** The director's id of this version, a decimal string. */
   readonly id: string;
+  /** The rules that the health monitor applies. */
   readonly rules: readonly ResurrectionRule[];
+  /** The number of invalid rules. The health monitor skips them. */
+  readonly skippedRules?: number;
+  /** Why the effect of this config is unknown. It then has no rules. */
+  readonly unreadable?: string;
   /** The run that wrote this config. Only set if the config is a pause and that run may still be running. */
   readonly heldBy?: PauseHolder;
 }
@@ -53,10 +66,22 @@ export interface ResurrectionConfig {
 export interface ResurrectionState {
   /** The global switch (`bosh update-resurrection`); undefined if the director does not report it. */
   readonly isOn: boolean | undefined;
-  /** Why `isOn` is undefined, as a sentence. */
-  readonly unread?: readonly string[];
+  /** Why `isOn` is undefined. */
+  readonly whySwitchUnread?: string;
   /** Sorted by name. */
   readonly configs: readonly ResurrectionConfig[];
+}
+
+/** Whether the director recreates the lost VMs of some instance groups, and which settings decide it. */
+export interface ResurrectionVerdict {
+  /** True if it is certain that none of the groups is resurrected. */
+  readonly isOff: boolean;
+  /** The global switch; undefined if the director does not report it. */
+  readonly isSwitchOn: boolean | undefined;
+  /** The configs that disable resurrection, each with its sorted groups. */
+  readonly disabledBy: readonly { readonly config: string; readonly groups: readonly string[] }[];
+  /** The configs whose effect is unknown. */
+  readonly unreadable: readonly { readonly config: string; readonly reason: string }[];
 }
 
 /**
@@ -79,6 +104,10 @@ export function pauseConfigName(deployment: string): string {
   return `${pausePrefix}${deployment}`;
 }
 
+export function isPauseName(name: string): boolean {
+  return name.startsWith(pausePrefix);
+}
+
 export function pauseRules(deployment: string): readonly ResurrectionRule[] {
   return [{ enabled: false, include: { deployments: [deployment], instanceGroups: undefined }, exclude: undefined }];
 }
@@ -93,7 +122,7 @@ export function leftoverPauses(
 ): readonly string[] {
   const own = deployments.map(pauseConfigName);
   return observed.configs
-    .filter(({ name, heldBy }) => name.startsWith(pausePrefix) && heldBy === undefined)
+    .filter(({ name, heldBy }) => isPauseName(name) && heldBy === undefined)
     .map(({ name }) => name)
     .filter((name) => own.length === 0 || own.includes(name))
     .sort();
@@ -111,21 +140,6 @@ export function renderPause(deployment: string, holder: PauseHolder | undefined)
   return `# quorate: pid ${holder.pid} since ${new Date(holder.sinceMs).toISOString()} on ${holder.host}\n${rules}`;
 }
 
-/** Parses a stored config. Returns nothing for an invalid one, which the health monitor also ignores. */
-export function readConfig(
-  { name, id, content }: DirectorConfig,
-  isHolderAlive: IsHolderAlive = () => false,
-): readonly ResurrectionConfig[] {
-  try {
-    const holder = parsePauseHolder(content);
-    const held = holder !== undefined && isHolderAlive(holder) ? { heldBy: holder } : {};
-    return [{ name, id, rules: parseRules(name, content), ...held }];
-  } catch (error) {
-    if (isRecoveryError(error) && error.code === "input") return [];
-    throw error;
-  }
-}
-
 /** Returns the holder recorded in a stored pause, if any. */
 export function parsePauseHolder(content: string): PauseHolder | undefined {
   const match = /^# quorate: pid (\d+) since (\S+) on (\S+)$/m.exec(content);
@@ -137,58 +151,26 @@ export function parsePauseHolder(content: string): PauseHolder | undefined {
 
 /** Renders rules as the YAML that the director stores. Key order is fixed and lists are sorted, so equal rules give equal text. */
 export function renderRules(rules: readonly ResurrectionRule[]): string {
+  const sorted = (list: FilterNames): FilterNames => (typeof list === "string" ? list : list.toSorted());
   const filter = (value: ResurrectionFilter): object => ({
-    ...(value.deployments === undefined ? {} : { deployments: [...value.deployments].sort() }),
-    ...(value.instanceGroups === undefined ? {} : { instance_groups: [...value.instanceGroups].sort() }),
+    ...(value.deployments === undefined ? {} : { deployments: sorted(value.deployments) }),
+    ...(value.instanceGroups === undefined ? {} : { instance_groups: sorted(value.instanceGroups) }),
   });
-  return stringifyYaml({
-    rules: rules.map((rule) => ({
-      enabled: rule.enabled,
-      ...(rule.include === undefined ? {} : { include: filter(rule.include) }),
-      ...(rule.exclude === undefined ? {} : { exclude: filter(rule.exclude) }),
-    })),
-  });
-}
-
-const storedFilterSchema = z
-  .object({ deployments: z.array(z.string()).optional(), instance_groups: z.array(z.string()).optional() })
-  .nullish();
-const contentSchema = z
-  .object({
-    rules: z
-      .array(z.object({ enabled: z.boolean(), include: storedFilterSchema, exclude: storedFilterSchema }))
-      .nullish(),
-  })
-  .nullish();
-
-/**
- * Parses stored rules.
- * @throws RecoveryError `input` if the text is not a valid resurrection config. The director stores any text without validating it,
- * and the health monitor ignores an invalid config.
- */
-export function parseRules(name: string, content: string): readonly ResurrectionRule[] {
-  let value: unknown;
-  try {
-    value = parseYamlText(content);
-  } catch {
-    throw badConfigError(name, "it is not valid YAML");
-  }
-  const parsed = contentSchema.safeParse(value, plainMessages);
-  if (!parsed.success) throw badConfigError(name, parsed.error.issues[0]?.message ?? "it contains no rules");
-  return (parsed.data?.rules ?? []).map((rule) => ({
+  const stored = rules.map((rule) => ({
     enabled: rule.enabled,
-    include: toFilter(rule.include),
-    exclude: toFilter(rule.exclude),
+    ...(rule.include === undefined ? {} : { include: filter(rule.include) }),
+    ...(rule.exclude === undefined ? {} : { exclude: filter(rule.exclude) }),
   }));
+  // The health monitor reads YAML 1.1, in which an unquoted name such as `no` is a boolean.
+  return stringifyYaml({ rules: stored }, { compat: "yaml-1.1" });
 }
 
-function toFilter(filter: z.infer<typeof storedFilterSchema>): ResurrectionFilter | undefined {
-  if (filter === undefined || filter === null) return undefined;
-  return { deployments: filter.deployments, instanceGroups: filter.instance_groups };
+/** Returns the command that removes a config. */
+export function deleteConfigCommand(name: string): string {
+  return `bosh delete-config --type=resurrection --name=${quoteWord(name)}`;
 }
 
-function badConfigError(name: string, why: string): Error {
-  return inputError(`invalid resurrection config '${name}' on the director: ${why}`, {
-    hint: `fix it, or remove it with \`bosh delete-config --type=resurrection --name=${name}\`; until then the health monitor ignores it`,
-  });
+/** Returns the command that prints a config. */
+export function showConfigCommand(name: string): string {
+  return `bosh config --type=resurrection --name=${quoteWord(name)}`;
 }

@@ -10,9 +10,12 @@ export function isTimeoutCode(code: string | undefined): boolean {
 /** The code for a node whose components have only just started, and have not shown yet that they work. */
 export const pendingCode = "observation-pending";
 
-/** Checks whether a code reports a node that timed out, or is not verified yet. */
+/** The code for a BOSH director whose resurrection settings could not all be read. */
+export const resurrectionUnknownCode = "resurrection-unknown";
+
+/** Checks whether a code reports something that timed out, or is not verified. */
 export function isInconclusiveCode(code: string | undefined): boolean {
-  return isTimeoutCode(code) || code === pendingCode;
+  return isTimeoutCode(code) || code === pendingCode || code === resurrectionUnknownCode;
 }
 
 /** Checks whether a finding counts as a fault. A timeout counts only if it explains why something is not running. */

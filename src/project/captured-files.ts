@@ -4,6 +4,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { type Document, isMap, isScalar } from "yaml";
+import type { ResurrectionVerdict } from "../bosh/resurrection";
 import type { Captured } from "../control-plane/capture/pods";
 import { advice, quorate } from "../core/advice";
 import { inputError } from "../core/errors";
@@ -85,7 +86,7 @@ export function writeCaptured(
     ...captured
   }: Captured & { readonly tree?: CapturedTree | undefined; readonly crypter?: Crypter | undefined },
   marks: Readonly<Record<string, string>> = {},
-  director?: { readonly isResurrectionOn: boolean | undefined },
+  director?: { readonly resurrection: ResurrectionVerdict },
 ): CapturedFiles {
   if (!fs.existsSync(path.join(cwd, "Pulumi.yaml")))
     throw inputError(`Pulumi.yaml not found in ${path.resolve(cwd)}; nothing was written`, {
@@ -115,7 +116,7 @@ export function writeCaptured(
     const isMerged = key === "quorate:etcd" && isJsonObject(etcd) && isJsonObject(value);
     setConfigValue(document, key, isMerged ? { ...etcd, ...value } : value);
   }
-  const resurrection = director && declareResurrection(document, before[resurrectionKey], director.isResurrectionOn);
+  const resurrection = director && declareResurrection(document, before[resurrectionKey], director.resurrection);
   markNodes(document, marks);
   // The salt goes first, so that settings can be appended to the file.
   const salt = tree?.salt ?? crypter?.salt;
@@ -187,8 +188,15 @@ export async function crypterFor(target: CaptureTarget, source: PassphraseSource
 }
 
 /** Writes the current value of the director's resurrection switch to the stack config, so that `up` keeps it. Returns a summary. */
-function declareResurrection(document: Document, declared: unknown, isOn: boolean | undefined): string {
+function declareResurrection(document: Document, declared: unknown, verdict: ResurrectionVerdict): string {
   if (declared === false) return `not managed, because ${resurrectionKey} is false`;
+  const { isSwitchOn: isOn, disabledBy, unreadable } = verdict;
+  const deciding = [...disabledBy, ...unreadable].map(({ config }) => `'${config}'`);
+  // `up` would refuse "on". Declaring the configs instead would overwrite their owner's later edits.
+  if (isOn === true && deciding.length > 0 && !isJsonObject(declared)) {
+    setConfigValue(document, resurrectionKey, false);
+    return `depends on the director's configs (${deciding.join(", ")}); this stack will not manage it`;
+  }
   if (isOn !== undefined) {
     setConfigValue(document, resurrectionKey, { ...(isJsonObject(declared) && declared), enabled: isOn });
     return `${isOn ? "on" : "off"} for the whole director; declared with this value`;

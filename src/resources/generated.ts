@@ -582,11 +582,11 @@ export class BoshResurrection extends resourceClass<BoshResurrectionArgs, BoshRe
 export interface BoshResurrectionArgs {
   /** The BOSH director. Default: taken from the BOSH_* variables and ~/.bosh/config. */
   readonly director?: pulumi.Input<DirectorArgs>;
-  /** Whether the resurrector is on. Applies to every deployment of the director. Default: true. */
+  /** Whether the director recreates lost VMs of `deployments`. `up` sets the global switch, which applies to every deployment of the director. Default: true. */
   readonly enabled?: pulumi.Input<boolean>;
-  /** Resurrection configs by name. Configs with other names are not changed. */
+  /** Resurrection configs by name. Their rules are the exceptions to `enabled`. Another config is never changed, but is a difference if it disables more. */
   readonly configs?: pulumi.Input<Readonly<Record<string, pulumi.Input<ResurrectionConfigArgs>>>>;
-  /** Deployments whose leftover pauses are removed (all deployments if empty). For each listed deployment, preview reports how many VMs must be down before the resurrector stops acting. */
+  /** Deployments for which `enabled` must hold, and whose leftover pauses are removed (all deployments if empty). For each listed deployment, preview reports how many VMs must be down before the resurrector stops acting. */
   readonly deployments?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
 
@@ -594,11 +594,11 @@ export interface BoshResurrectionArgs {
 export interface BoshResurrectionOutputs {
   /** The BOSH director. Default: taken from the BOSH_* variables and ~/.bosh/config. */
   readonly director: pulumi.Output<pulumi.Unwrap<DirectorArgs>>;
-  /** Whether the resurrector is on. Applies to every deployment of the director. Default: true. */
+  /** Whether the director recreates lost VMs of `deployments`. `up` sets the global switch, which applies to every deployment of the director. Default: true. */
   readonly enabled: pulumi.Output<boolean>;
-  /** Resurrection configs by name. Configs with other names are not changed. */
+  /** Resurrection configs by name. Their rules are the exceptions to `enabled`. Another config is never changed, but is a difference if it disables more. */
   readonly configs: pulumi.Output<Readonly<Record<string, pulumi.Unwrap<ResurrectionConfigArgs>>>>;
-  /** Deployments whose leftover pauses are removed (all deployments if empty). For each listed deployment, preview reports how many VMs must be down before the resurrector stops acting. */
+  /** Deployments for which `enabled` must hold, and whose leftover pauses are removed (all deployments if empty). For each listed deployment, preview reports how many VMs must be down before the resurrector stops acting. */
   readonly deployments: pulumi.Output<readonly string[]>;
   /** The names of the declared configs. */
   readonly configNames: pulumi.Output<readonly string[]>;

@@ -8,6 +8,7 @@
 
 export * from "./acceptance-checks";
 export { BoshDeployment } from "./bosh-deployment";
+export { BoshResurrection } from "./bosh-resurrection";
 // These explicit exports override the generated exports of the same name.
 export {
   ControlPlane,

@@ -9,6 +9,7 @@ const configuredNames: readonly string[] = [
   "ControlPlane masters",
   "BoshDeployment cf",
   "BoshDeployment cluster",
+  "BoshResurrection resurrector",
   "KubesprayRecovery recovery",
   "ControlPlaneBackup backup",
 ];

@@ -121,9 +121,52 @@ describe("a stack that init writes for a BOSH deployment", function () {
       const [router] = routers();
       powerOff(router);
       const { verdict, exitCode } = await up();
-      expect(exitCode).to.equal(0);
+      expect(exitCode, "the switch is not verified").to.equal(5);
       expectLines(verdict, `router/${router?.id}`);
       expect(director.isResurrectionOn).to.equal(true);
+    });
+
+    it("refuses resurrection that another config disables, keeps that config, and still repairs the VMs", async () => {
+      await operator.connect(director);
+      await init(cfDeploymentName);
+      await createStack();
+      await succeed("up", "-s", "prod", "--yes", "--skip-preview");
+      const rules = [{ enabled: false, include: { deployments: [cfDeploymentName] } }];
+      await accessDirectly(director).writeConfig("maintenance", JSON.stringify({ rules }), "0");
+      const preview = await operator.run("preview", "-s", "prod", "--expect-no-changes");
+      expect(preview.code, preview.out).to.equal(3);
+      expectLines(preview.out, "'maintenance'", "resurrection-overridden", "quorate:resurrection.configs");
+      const [router] = routers();
+      powerOff(router);
+      const { exitCode, blockers } = await up();
+      expect([exitCode, blockers.map(({ reason }) => reason)]).to.deep.equal([3, ["resurrection-overridden"]]);
+      expect(router?.vm?.isPoweredOn).to.equal(true);
+      expect(director.configs.latest({ type: "resurrection" }).map(({ name }) => name)).to.deep.equal(["maintenance"]);
+      await set("resurrection", JSON.stringify({ configs: { maintenance: { rules } } }));
+      expect((await up()).exitCode).to.equal(0);
+    });
+
+    it("changes nothing if two resources of a program need different values of the switch", async () => {
+      await operator.connect(director);
+      await init(cfDeploymentName);
+      await createStack();
+      const program = [
+        'import { BoshResurrection } from "quorate";',
+        `new BoshResurrection("first", { deployments: ["${cfDeploymentName}"] });`,
+        'new BoshResurrection("second", { enabled: false, deployments: ["other"] });',
+      ];
+      fs.writeFileSync(path.join(operator.site, "stacks/index.ts"), program.join("\n"));
+      const { code, out, err } = await operator.run("up", "-s", "prod", "--yes");
+      expect(code, out + err).to.equal(1);
+      expectLines(out + err, /'first' and 'second'/);
+      expect(director.isResurrectionOn).to.equal(true);
+    });
+
+    it("leaves resurrection unmanaged if a config already disables it", async () => {
+      await accessDirectly(director).writeConfig("maintenance", "rules: [{enabled: false}]", "0");
+      await operator.connect(director);
+      expectLines(await init(cfDeploymentName), /resurrection: .*'maintenance'/);
+      expect(operator.config()["quorate:resurrection"]).to.equal(false);
     });
 
     it("declares nothing about the switch of a director that does not show it", async () => {

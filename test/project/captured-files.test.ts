@@ -46,10 +46,12 @@ describe("a captured declaration", () => {
   it("updates the resurrection switch, keeps the operator's own settings, and writes no null", () => {
     const file = inStacks("Pulumi.prod.yaml");
     const configs = { all: { rules: [] } };
-    const rewrite = (resurrection: unknown, isResurrectionOn: boolean | undefined) => {
+    const rewrite = (resurrection: unknown, isSwitchOn: boolean | undefined, ...disabling: readonly string[]) => {
       write(file, JSON.stringify({ config: { "quorate:resurrection": resurrection, "quorate:quorumGroups": ["db"] } }));
       const found = { "quorate:quorumGroups": ["mysql"], "quorate:masters": undefined };
-      writeCaptured(place(true), found, captured, {}, { isResurrectionOn });
+      const disabledBy = disabling.map((config) => ({ config, groups: ["db"] }));
+      const verdict = { isOff: false, isSwitchOn, disabledBy, unreadable: [] };
+      writeCaptured(place(true), found, captured, {}, { resurrection: verdict });
       const { "quorate:resurrection": declared, ...rest } = parse(fs.readFileSync(file, "utf8")).config;
       expect(rest).to.deep.equal({ "quorate:quorumGroups": ["db"] });
       return declared;
@@ -57,6 +59,8 @@ describe("a captured declaration", () => {
     expect(rewrite({ enabled: true, configs }, false)).to.deep.equal({ enabled: false, configs });
     expect(rewrite({ enabled: true, configs }, undefined)).to.deep.equal({ enabled: true, configs });
     expect(rewrite(false, true)).to.equal(false);
+    expect(rewrite(undefined, true, "ops")).to.equal(false);
+    expect(rewrite({ configs }, true, "all")).to.deep.equal({ enabled: true, configs });
   });
 
   it("reads the master names that the file already declares", () => {

@@ -8,7 +8,8 @@ import { parseMonitReport } from "../../src/bosh/director/monit-report";
 import * as responses from "../../src/bosh/director-responses";
 import { findLoadBalancers } from "../../src/bosh/load-balancers";
 import { summarizeManifest } from "../../src/bosh/manifest-summary";
-import { parsePauseHolder, parseRules, renderPause } from "../../src/bosh/resurrection";
+import { renderPause } from "../../src/bosh/resurrection";
+import { readConfig } from "../../src/bosh/resurrection-config";
 import { cfManifestOf } from "../../src/bosh/simulated/manifests";
 import { TaskEventReader } from "../../src/bosh/task";
 import { ownerOf } from "../../src/wire/private-listener";
@@ -105,10 +106,9 @@ export const directorReaders: readonly Reader[] = [
     samples: [Buffer.from('{"code":70000,"description":"Deployment \'a\' doesn\'t exist"}')],
     read: (body) => readRefusal({ status: 404, headers: {}, body }),
   },
-  textReader("resurrection rules", [renderPause("a", { host: "jump", pid: 7, sinceMs: 0 })], (text) => {
-    parsePauseHolder(text);
-    parseRules("default", text);
-  }),
+  textReader("resurrection rules", [renderPause("a", { host: "jump", pid: 7, sinceMs: 0 })], (content) =>
+    readConfig({ name: "default", id: "1", content }),
+  ),
   textReader("BOSH manifest", [cfManifestOf("cf", [["api", 2]])], summarizeManifest),
   textReader("cloud config", ["vm_extensions:\n- { name: web, cloud_properties: { elbs: [a] } }\n"], (text) =>
     findLoadBalancers([text]),

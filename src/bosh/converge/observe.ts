@@ -14,9 +14,10 @@ import type { ManifestSummary } from "../manifest-summary";
 import { diagnoseInstances, mustRun } from "../plan/diagnosis";
 import { discoverFoundation } from "../plan/discover-foundation";
 import { quorumGroupOf, withFoundGroups } from "../plan/quorum-groups";
-import { isGroupResurrected } from "../plan/resurrection";
+import { judgeResurrection, watchedGroups } from "../plan/resurrection-verdict";
 import { type BoshProblem, isVmProblem, problemInstance } from "../problem";
-import { type ResurrectionState, readConfig } from "../resurrection";
+import type { ResurrectionState } from "../resurrection";
+import { readConfig } from "../resurrection-config";
 import { changedInstances } from "../step";
 import type { DirectorTask } from "../task";
 import { findUnfinishedActions } from "../unfinished-action";
@@ -97,7 +98,7 @@ export async function observeBosh(
   const unread = [
     ...describeUnread("the problems from the last scan", recorded),
     ...describeUnreadDisks(instances),
-    ...(resurrection.unread ?? []),
+    ...describeUnreadResurrection(resurrection),
   ];
   const isPauseOurs = holdsPause(run.attempts);
   return {
@@ -166,6 +167,14 @@ function describeUnread(what: string, section: Section<unknown>): readonly strin
   return section.kind === "unknown" ? [`could not read ${what}: ${section.reason}`] : [];
 }
 
+function describeUnreadResurrection({ whySwitchUnread, configs }: ResurrectionState): readonly string[] {
+  const ofConfigs = configs
+    .filter(({ unreadable }) => unreadable !== undefined)
+    .map(({ name, unreadable }) => `could not read the resurrection config '${name}': ${unreadable}`);
+  if (whySwitchUnread === undefined) return ofConfigs;
+  return [`could not read whether the resurrector is on: ${whySwitchUnread}`, ...ofConfigs];
+}
+
 /** Returns one message for all instances with unknown disk usage, because a deployment can have thousands of instances. */
 function describeUnreadDisks(instances: readonly BoshInstance[] = []): readonly string[] {
   const [first, ...others] = instances.filter(({ unreadDisks }) => unreadDisks !== undefined);
@@ -211,7 +220,7 @@ async function workingTasks(
   );
 }
 
-/** Reads the resurrector's global switch and rules. Skips invalid configs, as the health monitor does. */
+/** Reads the resurrector's global switch and rules. */
 export async function observeResurrection(
   director: DirectorAccess,
   isHolderAlive?: IsHolderAlive,
@@ -220,8 +229,8 @@ export async function observeResurrection(
   const stored = await director.observeConfigs();
   return {
     isOn: valueIn(isOn),
-    configs: stored.flatMap((config) => readConfig(config, isHolderAlive)),
-    ...(isOn.kind === "unknown" ? { unread: describeUnread("whether the resurrector is on", isOn) } : {}),
+    configs: stored.map((config) => readConfig(config, isHolderAlive)),
+    ...(isOn.kind === "unknown" ? { whySwitchUnread: isOn.reason } : {}),
   };
 }
 
@@ -235,17 +244,15 @@ export async function observeFoundation(
   known: Partial<Pick<BoshObservation, "placements" | "resurrection" | "instances">> = {},
 ): Promise<FoundationObservation & { readonly layout: FoundationLayout }> {
   const placements = known.placements ?? (await director.observePlacements(deployment));
-  const { isOn, configs } = known.resurrection ?? (await observeResurrection(director));
+  const resurrection = known.resurrection ?? (await observeResurrection(director));
   const manifest = await director.observeManifest(deployment);
   const loadBalancers = await director.observeLoadBalancers();
   const instances = placements
     .filter(({ expectsVm }) => expectsVm)
     .map(({ instance, zone }) => ({ group: instance.group, zone }));
-  const groups = [...new Set(instances.map(({ group }) => group))].sort();
   return {
     layout: discoverFoundation({ placements, manifest, loadBalancers, listed: known.instances ?? [] }),
     instances,
-    isResurrectionOn: isOn,
-    groupsNotResurrected: groups.filter((group) => !isGroupResurrected(configs, deployment, group)),
+    resurrection: judgeResurrection(resurrection, deployment, watchedGroups(placements)),
   };
 }

@@ -1,12 +1,53 @@
 // Makes the resurrector's settings match the declaration: removes leftover pauses, sets the global switch and writes configs.
 // A pause is a config that a repair writes to disable the resurrector for one deployment. The pause is kept while that repair runs.
-// Other undeclared configs are left alone.
+// Other undeclared configs are never changed.
 import { advice, quorate } from "../../core/advice";
-import { inputError, lockedError } from "../../core/errors";
-import type { DirectorAccess, IsHolderAlive } from "../director-access";
-import { diffResurrection, type ResurrectionDeclaration, type ResurrectionDrift } from "../plan/resurrection";
+import { inputError, isRecoveryError, lockedError } from "../../core/errors";
+import { type Section, seen, unknown } from "../../nodes/observation";
+import type { DirectorAccess, IsHolderAlive, PauseHolder } from "../director-access";
+import {
+  planResurrection,
+  type ResurrectionDeclaration,
+  type ResurrectionDrift,
+  type ResurrectionObservation,
+  type ResurrectionPlan,
+} from "../plan/resurrection";
+import { mayDisable, watchedGroups } from "../plan/resurrection-verdict";
 import { renderRules } from "../resurrection";
 import { observeResurrection } from "./observe";
+
+export interface ResurrectionAccess {
+  readonly director: DirectorAccess;
+  readonly isHolderAlive?: IsHolderAlive;
+  /** This process. It may be repairing a deployment at the same time, and removes that pause before it ends. */
+  readonly holder?: Omit<PauseHolder, "sinceMs">;
+}
+
+/** Reads the settings, and the instance groups of the deployments that a rule may disable. No names means all deployments. */
+export async function observeResurrectionOf(
+  deployments: readonly string[],
+  { director, isHolderAlive, holder }: ResurrectionAccess,
+): Promise<ResurrectionObservation> {
+  const state = await observeResurrection(director, isHolderAlive);
+  const configs = state.configs.filter(
+    ({ heldBy }) => heldBy === undefined || heldBy.host !== holder?.host || heldBy.pid !== holder.pid,
+  );
+  const hasDisabledRule = configs.some(({ rules }) => rules.some(({ enabled }) => !enabled));
+  const names = deployments.length === 0 && hasDisabledRule ? await director.observeDeployments() : seen(deployments);
+  if (names.kind === "unknown") return { ...state, configs, affected: names };
+  const affected = new Map<string, Section<readonly string[]>>();
+  for (const name of names.value) if (mayDisable(configs, name)) affected.set(name, await readGroups(director, name));
+  return { ...state, configs, affected: seen(affected) };
+}
+
+async function readGroups(director: DirectorAccess, deployment: string): Promise<Section<readonly string[]>> {
+  try {
+    return seen(watchedGroups(await director.observePlacements(deployment)));
+  } catch (error) {
+    if (!isRecoveryError(error) || error.code === "invariant") throw error;
+    return unknown(error.message);
+  }
+}
 
 export interface ResurrectionRun {
   /** Checks whether the operator approved a change. Default: all changes are approved. */
@@ -18,25 +59,26 @@ export interface ResurrectionRun {
 }
 
 /**
- * Corrects every approved drift. Returns the remaining drifts, which were either not approved or caused by a concurrent change.
+ * Corrects every approved drift. Returns the plan that remains. Its drifts were either not approved or caused by a concurrent change.
  * @throws RecoveryError `locked` if another client wrote one of the configs in the meantime, `input` if two configs share a name.
  */
 export async function convergeResurrection(
   declared: ResurrectionDeclaration,
-  director: DirectorAccess,
-  isHolderAlive?: IsHolderAlive,
+  access: ResurrectionAccess,
   { isAgreed = () => true, onStarted, onDone }: ResurrectionRun = {},
-): Promise<readonly ResurrectionDrift[]> {
+): Promise<ResurrectionPlan> {
   const names = declared.configs.map(({ name }) => name);
   const duplicate = names.find((name, index) => names.indexOf(name) !== index);
   if (duplicate !== undefined) throw inputError(`the resurrection config '${duplicate}' is declared twice`);
-  const drifts = diffResurrection(declared, await observeResurrection(director, isHolderAlive));
+  const plan = async (): Promise<ResurrectionPlan> =>
+    planResurrection(declared, await observeResurrectionOf(declared.deployments ?? [], access));
+  const { drifts } = await plan();
   for (const drift of drifts.filter(isAgreed)) {
     onStarted?.(drift);
-    await correctDrift(drift, director);
+    await correctDrift(drift, access.director);
     onDone?.();
   }
-  return diffResurrection(declared, await observeResurrection(director, isHolderAlive));
+  return plan();
 }
 
 async function correctDrift(drift: ResurrectionDrift, director: DirectorAccess): Promise<void> {
@@ -56,10 +98,6 @@ async function correctDrift(drift: ResurrectionDrift, director: DirectorAccess):
 
 async function write(director: DirectorAccess, name: string, content: string, expectedId: string): Promise<void> {
   if (await director.writeConfig(name, content, expectedId)) return;
-  // An invalid config is observed as missing, but the director still has a version of it. Retry once with that version's id.
-  const stored = (await director.observeConfigs()).find((config) => config.name === name);
-  const isUnreadable = expectedId === "0" && stored !== undefined;
-  if (isUnreadable && (await director.writeConfig(name, content, stored.id))) return;
   throw lockedError(`another client just changed the resurrection config '${name}'`, {
     hint: advice`check \`bosh configs --type=resurrection\`, then run ${quorate("up")} again`,
   });

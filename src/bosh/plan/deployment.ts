@@ -4,7 +4,6 @@
 
 import { advice, quorate } from "../../core/advice";
 import { type Consents, withAccepted } from "../../core/consent";
-import { isoTimeText } from "../../core/duration";
 import { type Finding, note } from "../../core/finding";
 import { uniqueBy } from "../../core/unique-by";
 import { causeReasons } from "../blocker-reasons";
@@ -19,7 +18,6 @@ import type {
 } from "../bosh-plan";
 import { type DiagnosedInstance, instanceNeedsRepair } from "../condition";
 import { instanceName } from "../deployment";
-import type { PauseHolder } from "../director-access";
 import { leftoverPauses, pauseConfigName, pauseHolder } from "../resurrection";
 import { type BoshStep, changedInstances } from "../step";
 import { isDisruptiveHarm } from "../steps/step-kind";
@@ -32,6 +30,7 @@ import { lostQuorums } from "./quorum";
 import { quorumGroupOf, withFoundGroups } from "./quorum-groups";
 import { chooseRemedy } from "./remedy";
 import type { InstanceRemedy } from "./remedy-parts";
+import { repairUnderWay } from "./resurrection-blockers";
 import { inTrialOrder } from "./trial";
 
 /** Plans the repair. Tests replace `choose` to show that the gate stops a faulty remedy. */
@@ -51,7 +50,7 @@ export function planBoshDeployment(
       causes,
       drifts,
       steps: [],
-      blockers: [repairUnderWay(declaration, holder)],
+      blockers: [repairUnderWay(declaration.deployment, holder)],
       putOff: [],
       notes: unread,
     };
@@ -196,16 +195,6 @@ function waitsForEtcd({ declaration, diagnoses }: DiagnosedCase, { reason, where
   const isResponsive = ({ condition: { kind } }: DiagnosedInstance) =>
     kind === "running" || kind === "starting" || kind === "process-failing";
   return group?.hasEtcd === true && members.length > 0 && members.every(isResponsive);
-}
-
-function repairUnderWay({ deployment }: BoshDeploymentDeclaration, { host, pid, sinceMs }: PauseHolder): BoshBlocker {
-  const since = isoTimeText(sinceMs);
-  return {
-    reason: "repair-under-way",
-    where: deployment,
-    message: `another quorate run is repairing '${deployment}': process ${pid} on ${host} paused the resurrector at ${since}`,
-    nextStep: `wait for that run; if it is no longer running, remove its pause with \`bosh delete-config --type=resurrection --name=${pauseConfigName(deployment)}\``,
-  };
 }
 
 function notObserved({ declaration: { deployment }, observation: { notListed }, causes }: DiagnosedCase): BoshBlocker {

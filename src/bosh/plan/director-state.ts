@@ -5,8 +5,9 @@ import { isoTimeText } from "../../core/duration";
 import { type Finding, note } from "../../core/finding";
 import { type Section, valueIn } from "../../nodes/observation";
 import type { BoshObservation } from "../bosh-plan";
+import { showConfigCommand } from "../resurrection";
 import type { DirectorLock } from "../task";
-import { isGroupResurrected } from "./resurrection";
+import { judgeResurrection, watchedGroups } from "./resurrection-verdict";
 
 /** Returns findings for running tasks, locks that no running task holds, and groups that the resurrector does not cover. */
 export function directorStateFindings(
@@ -42,29 +43,20 @@ export function directorStateFindings(
 function notResurrected(
   deployment: string,
   placements: BoshObservation["placements"],
-  { isOn, configs }: BoshObservation["resurrection"],
+  resurrection: BoshObservation["resurrection"],
 ): readonly Finding[] {
-  const nextStep = advice`recreate lost VMs with \`bosh cck\` or ${quorate("up")}, or turn the resurrector on`;
-  if (isOn === false)
-    return [
-      note(
-        "resurrector-off",
-        deployment,
-        "the resurrector is off for all deployments, so lost VMs are not recreated automatically",
-        {
-          nextStep,
-        },
-      ),
-    ];
-  const groups = [...new Set(placements.filter(({ expectsVm }) => expectsVm).map(({ instance }) => instance.group))];
-  const excluded = groups.filter((group) => !isGroupResurrected(configs, deployment, group)).sort();
-  if (excluded.length === 0) return [];
-  return [
+  const { isSwitchOn, disabledBy } = judgeResurrection(resurrection, deployment, watchedGroups(placements));
+  const recreate = advice`recreate lost VMs with \`bosh cck\` or ${quorate("up")}`;
+  const ofConfigs = disabledBy.map(({ config, groups }) =>
     note(
       "resurrector-rule",
       deployment,
-      `a resurrection rule keeps the resurrector from recreating lost VMs of ${excluded.join(", ")}`,
-      { nextStep },
+      `the resurrection config '${config}' keeps the resurrector from recreating lost VMs of ${groups.join(", ")}`,
+      { variant: config, nextStep: advice`${recreate}, or check \`${showConfigCommand(config)}\`` },
     ),
-  ];
+  );
+  if (isSwitchOn !== false) return ofConfigs;
+  const cause = "the resurrector is off for all deployments, so lost VMs are not recreated automatically";
+  const nextStep = advice`${recreate}, or turn the resurrector on`;
+  return [note("resurrector-off", deployment, cause, { nextStep }), ...ofConfigs];
 }

@@ -9,7 +9,7 @@ import type { BoshStep } from "../step";
 import type { ResolveProblemsStep } from "../steps/cloud-check";
 import { isDestructive } from "../steps/step-kind";
 import type { InstanceRemedy } from "./remedy-parts";
-import { isResurrectionActive } from "./resurrection";
+import { judgeResurrection } from "./resurrection-verdict";
 import { inBatches } from "./trial";
 
 // The health monitor reads the resurrection configs once a minute. Source: cloudfoundry/bosh jobs/health_monitor/spec, intervals.
@@ -79,7 +79,7 @@ function pauseSteps(
     configs: observation.resurrection.configs.filter(({ name }) => name !== configName),
   };
   const groups = new Set(treatments.map(({ diagnosed }) => diagnosed.instance.group));
-  if (![...groups].some((group) => isResurrectionActive(withoutLeftover, deployment, group))) return [];
+  if (judgeResurrection(withoutLeftover, deployment, [...groups]).isOff) return [];
   const reason = `the resurrector could interfere with the repair; only '${deployment}' is paused`;
   return [{ kind: "pauseResurrection", deployment, configName, reason }, wait];
 }

@@ -1,14 +1,27 @@
-// Evaluates resurrection rules for an instance group, and compares declared rules with stored ones.
-// Source: cloudfoundry/bosh hm lib/bosh/monitor/resurrection_manager.rb.
+// Compares the declared resurrection with what the director will do. The switch, the declared configs and leftover pauses are ours to
+// correct. Any other config belongs to another operator: if it contradicts the declaration, the plan has a blocker.
+
+import { type Section, valueIn } from "../../nodes/observation";
+import type { BoshBlocker } from "../bosh-plan";
 import {
   defaultMeltdownLimits,
+  isPauseName,
   leftoverPauses,
+  pauseConfigName,
   type ResurrectionConfig,
-  type ResurrectionFilter,
   type ResurrectionRule,
   type ResurrectionState,
   renderRules,
 } from "../resurrection";
+import {
+  type DisabledDeployment,
+  overriddenBlocker,
+  repairUnderWay,
+  unreadableConfigBlocker,
+  unreadScopeBlocker,
+  unreadSwitchBlocker,
+} from "./resurrection-blockers";
+import { groupsAllowedBy, judgeResurrection, mayDisable, possibleNames } from "./resurrection-verdict";
 
 export type ResurrectionDrift =
   | { readonly kind: "switch"; readonly isOn: boolean; readonly wantedOn: boolean }
@@ -26,66 +39,133 @@ export type ResurrectionDrift =
       readonly name: string;
     };
 
-/** The declared resurrector settings. Undeclared configs are left alone. */
 export interface ResurrectionDeclaration {
   readonly isOn: boolean;
-  /** The deployments whose leftover pauses are removed. Default: all. */
+  /** The deployments for which `isOn` must hold, and whose leftover pauses are removed. Default: all. */
   readonly deployments?: readonly string[];
+  /** Their rules are the declared exceptions to `isOn`. */
   readonly configs: readonly { readonly name: string; readonly rules: readonly ResurrectionRule[] }[];
 }
 
-/** Checks whether the rules allow resurrection for a group: every matching rule must be enabled. Ignores the global switch. */
-export function isGroupResurrected(
-  configs: readonly Pick<ResurrectionConfig, "rules">[],
-  deployment: string,
-  group: string,
-): boolean {
-  return configs
-    .flatMap(({ rules }) => rules)
-    .filter((rule) => doesRuleApply(rule, deployment, group))
-    .every(({ enabled }) => enabled);
+export interface ResurrectionObservation extends ResurrectionState {
+  /** The declared deployments that some rule may disable, each with its instance groups. */
+  readonly affected: Section<ReadonlyMap<string, Section<readonly string[]>>>;
 }
 
-function doesRuleApply(rule: ResurrectionRule, deployment: string, group: string): boolean {
-  const isIncluded = rule.include === undefined || doesFilterMatch(rule.include, deployment, group);
-  const hasExclusion = rule.exclude?.deployments !== undefined || rule.exclude?.instanceGroups !== undefined;
-  const isExcluded = hasExclusion && rule.exclude !== undefined && doesFilterMatch(rule.exclude, deployment, group);
-  return isIncluded && !isExcluded;
+/** An undeclared config that disables resurrection where it is declared on. */
+export interface ResurrectionOverride {
+  readonly config: string;
+  readonly disables: readonly DisabledDeployment[];
 }
 
-function doesFilterMatch(filter: ResurrectionFilter, deployment: string, group: string): boolean {
-  return (
-    (filter.deployments === undefined || filter.deployments.includes(deployment)) &&
-    (filter.instanceGroups === undefined || filter.instanceGroups.includes(group))
-  );
+export interface ResurrectionPlan {
+  /** What `up` corrects: leftover pauses first, then the global switch, then configs by name. */
+  readonly drifts: readonly ResurrectionDrift[];
+  readonly overrides: readonly ResurrectionOverride[];
+  /** Why the declaration would still not be known to hold after the corrections. They hold back no correction. */
+  readonly blockers: readonly BoshBlocker[];
 }
 
-/** Returns the differences: leftover pauses first, then the global switch, then configs by name. */
-export function diffResurrection(
+export function planResurrection(
   declared: ResurrectionDeclaration,
-  observed: ResurrectionState,
-): readonly ResurrectionDrift[] {
+  observed: ResurrectionObservation,
+): ResurrectionPlan {
+  const isOn = declared.isOn ? observed.isOn : isResurrectionOnFor(declared, observed);
   const drifts: ResurrectionDrift[] = leftoverPauses(observed, declared.deployments).map((name) => ({
     kind: "pause-left",
     name,
   }));
   // Do not set the global switch if it cannot be read. Directors before version 270.8 do not report it, and on those directors,
   // setting it also clears the pauses of single instances.
-  if (observed.isOn !== undefined && declared.isOn !== observed.isOn)
-    drifts.push({ kind: "switch", isOn: observed.isOn, wantedOn: declared.isOn });
-  for (const { name, rules } of [...declared.configs].sort((a, b) => (a.name < b.name ? -1 : 1))) {
+  if (isOn !== undefined && isOn !== declared.isOn) drifts.push({ kind: "switch", isOn, wantedOn: declared.isOn });
+  for (const { name, rules } of declared.configs.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const stored = observed.configs.find((config) => config.name === name);
     if (stored === undefined) drifts.push({ kind: "config-missing", name, rules });
-    else if (renderRules(stored.rules) !== renderRules(rules)) {
+    else if (!isValidConfig(stored) || renderRules(stored.rules) !== renderRules(rules))
       drifts.push({ kind: "config-differs", name, latestId: stored.id, rules });
-    }
   }
-  return drifts;
+  const others = declared.isOn ? judgeOtherConfigs(declared, observed) : { overrides: [], blockers: [] };
+  const unread = isOn === undefined ? [unreadSwitchBlocker(observed.whySwitchUnread)] : [];
+  return { drifts, overrides: others.overrides, blockers: [...others.blockers, ...unread] };
 }
 
-/** Checks whether the resurrector may act on this group now. A switch that cannot be read counts as on. */
-export function isResurrectionActive(observed: ResurrectionState, deployment: string, group: string): boolean {
-  return observed.isOn !== false && isGroupResurrected(observed.configs, deployment, group);
+/** Checks whether the health monitor applies the whole config. */
+export function isValidConfig({ skippedRules, unreadable }: ResurrectionConfig): boolean {
+  return skippedRules === undefined && unreadable === undefined;
+}
+
+/**
+ * Returns the switch, or false if undeclared configs disable all listed deployments. Turning the switch off would then only take
+ * resurrection from the other deployments. A pause does not count, because it ends with its repair.
+ */
+export function isResurrectionOnFor(
+  declared: Omit<ResurrectionDeclaration, "isOn">,
+  observed: ResurrectionObservation,
+): boolean | undefined {
+  const { deployments = [] } = declared;
+  const configs = otherConfigs(declared, observed).filter(({ name }) => !isPauseName(name));
+  const isDisabled = (deployment: string): boolean => {
+    const groups = valueIn(observed.affected)?.get(deployment);
+    const real = groups === undefined ? [] : (valueIn(groups) ?? []);
+    const all = real.length > 0 ? real : possibleNames([...configs, ...declared.configs], "instanceGroups");
+    const wanted = groupsAllowedBy(declared.configs, deployment, all);
+    return wanted.length > 0 && judgeResurrection({ isOn: true, configs }, deployment, wanted).isOff;
+  };
+  return deployments.length > 0 && deployments.every(isDisabled) ? false : observed.isOn;
+}
+
+/** Returns the configs that `up` neither writes nor removes. */
+function otherConfigs(
+  declared: Omit<ResurrectionDeclaration, "isOn">,
+  observed: ResurrectionState,
+): readonly ResurrectionConfig[] {
+  const own = [...declared.configs.map(({ name }) => name), ...leftoverPauses(observed, declared.deployments)];
+  return observed.configs.filter(({ name }) => !own.includes(name));
+}
+
+function judgeOtherConfigs(
+  declared: ResurrectionDeclaration,
+  observed: ResurrectionObservation,
+): Omit<ResurrectionPlan, "drifts"> {
+  const overrides: ResurrectionOverride[] = [];
+  const blockers: BoshBlocker[] = [];
+  for (const config of otherConfigs(declared, observed)) {
+    const { name, heldBy, unreadable } = config;
+    if (unreadable !== undefined) blockers.push(unreadableConfigBlocker(name, unreadable));
+    const { disables, unread } = effectOf(config, declared, observed);
+    blockers.push(...unread.map((reason) => unreadScopeBlocker(name, reason)));
+    if (disables.length === 0) continue;
+    overrides.push({ config: name, disables });
+    const paused = disables.find(({ deployment }) => name === pauseConfigName(deployment));
+    if (heldBy !== undefined && paused !== undefined) blockers.push(repairUnderWay(paused.deployment, heldBy));
+    else blockers.push(overriddenBlocker(config, disables));
+  }
+  return { overrides, blockers };
+}
+
+/** Returns what a config disables beyond the declared exceptions, and what could not be read to decide that. */
+function effectOf(
+  config: ResurrectionConfig,
+  declared: ResurrectionDeclaration,
+  { affected }: ResurrectionObservation,
+): Pick<ResurrectionOverride, "disables"> & { readonly unread: readonly string[] } {
+  if (affected.kind === "unknown") {
+    const mayMatter = possibleNames([config], "deployments").some((name) => mayDisable([config], name));
+    return { disables: [], unread: mayMatter ? [`could not list the deployments: ${affected.reason}`] : [] };
+  }
+  const disables: DisabledDeployment[] = [];
+  const unread: string[] = [];
+  for (const [deployment, section] of affected.value) {
+    const groups = valueIn(section) ?? possibleNames([config, ...declared.configs], "instanceGroups");
+    const wanted = groupsAllowedBy(declared.configs, deployment, groups);
+    const { isOff, disabledBy } = judgeResurrection({ isOn: true, configs: [config] }, deployment, wanted);
+    const [disabled] = disabledBy;
+    if (disabled === undefined) continue;
+    if (isOff) disables.push({ deployment, groups: undefined });
+    else if (section.kind === "unknown") unread.push(section.reason);
+    else disables.push({ deployment, groups: disabled.groups });
+  }
+  return { disables, unread };
 }
 
 /**

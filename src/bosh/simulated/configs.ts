@@ -2,7 +2,7 @@
 // Source: cloudfoundry/bosh director lib/bosh/director/api/controllers/configs_controller.rb.
 
 import { memoized } from "../../core/memoized";
-import { readConfig } from "../resurrection";
+import { readConfig } from "../resurrection-config";
 
 export interface StoredConfig {
   readonly id: string;
@@ -70,7 +70,7 @@ export class DirectorConfigStore {
 }
 
 /**
- * Parses a resurrection config, ignoring an invalid one. The result is memoized, because a stored version never changes and the health
+ * Parses a resurrection config. The result is memoized, because a stored version never changes and the health
  * monitor reads the configs every minute.
  */
 export const readResurrectionConfig = memoized((stored: StoredConfig) => readConfig(stored));

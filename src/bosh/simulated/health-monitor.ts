@@ -3,7 +3,7 @@
 // Source: cloudfoundry/bosh hm lib/bosh/monitor/{instance_manager,deployment,agent}.rb, plugins/resurrector.rb,
 // plugins/resurrector_helper.rb, resurrection_manager.rb.
 
-import { isGroupResurrected } from "../plan/resurrection";
+import { groupsAllowedBy } from "../plan/resurrection-verdict";
 import { defaultMeltdownLimits, type ResurrectionState } from "../resurrection";
 import type { DirectorConfigStore } from "./configs";
 import { readResurrectionConfig } from "./configs";
@@ -80,7 +80,7 @@ export class HealthMonitor {
   }
 
   private refreshRules(): void {
-    this.rules = this.director.configs.latest({ type: "resurrection" }).flatMap(readResurrectionConfig);
+    this.rules = this.director.configs.latest({ type: "resurrection" }).map(readResurrectionConfig);
     this.director.clock.after(rulesRefreshMs, () => this.refreshRules());
   }
 
@@ -128,7 +128,7 @@ export class HealthMonitor {
       this.alert(1, "We are in meltdown");
       return;
     }
-    const allowed = down.filter(({ group }) => isGroupResurrected(this.rules, deployment.name, group));
+    const allowed = down.filter(({ group }) => groupsAllowedBy(this.rules, deployment.name, [group]).length > 0);
     if (allowed.length < down.length) this.alert(1, "Resurrection is disabled by resurrection config");
     if (allowed.length === 0 || this.isScanAndFixUnderWay(deployment)) return;
     this.alert(4, "Scan unresponsive VMs");

@@ -32,7 +32,7 @@ export function resurrectionStep(drift: ResurrectionDrift): ResurrectionStep {
         kind: "writeResurrectionConfig",
         subject: name,
         title: `${isMissing ? "write" : "replace"} the resurrection config '${name}'`,
-        reason: `the resurrection config '${name}' ${isMissing ? "is missing or invalid" : "differs from the declaration"}`,
+        reason: `the resurrection config '${name}' ${isMissing ? "is missing" : "differs from the declaration"}`,
         command: `printf %s ${quoteWord(content)} | bosh -n update-config --type=resurrection --name=${quoteWord(name)} /dev/stdin`,
       };
     }

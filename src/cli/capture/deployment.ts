@@ -1,14 +1,15 @@
 // Asks a BOSH director for the type of a deployment (PKS or Cloud Foundry) and whether resurrection is on. Used by `init` and `capture`.
 
-import { observeFoundation } from "../../bosh/converge/observe";
+import { observeFoundation, observeResurrection } from "../../bosh/converge/observe";
 import type { InstancePlacement } from "../../bosh/deployment";
 import type { DirectorAccess } from "../../bosh/director-access";
 import { isFoundation, quorumGroupsIn } from "../../bosh/plan/discover-foundation";
+import { judgeResurrection, watchedGroups } from "../../bosh/plan/resurrection-verdict";
+import { pauseConfigName, type ResurrectionVerdict } from "../../bosh/resurrection";
 import type { RecoveryCheck } from "../../control-plane/plan/recoverability";
 import { isRecoveryError } from "../../core/errors";
 import type { JsonObject } from "../../core/json";
 import { printable } from "../../core/printable";
-import { valueIn } from "../../nodes/observation";
 import { withBoshRecovery } from "../../runs/bosh-recovery";
 import { openDirector } from "../../runs/open/director";
 import { refuseFoundationOptions } from "../options/foundation";
@@ -18,8 +19,8 @@ export interface CapturedDeployment {
   /** The stack config values, except for the list of master nodes and the resurrector setting. */
   readonly settings: JsonObject;
   readonly isCloudFoundry: boolean;
-  /** The director's resurrection switch. Undefined if it could not be read. */
-  readonly isResurrectionOn: boolean | undefined;
+  /** Whether the director resurrects the deployment. Leaves out the pauses of repairs. */
+  readonly resurrection: ResurrectionVerdict;
   /** Notes to print for the operator. */
   readonly notes: readonly string[];
   /** Adds the deployment's remedies to the check of its masters' etcd. */
@@ -39,6 +40,9 @@ export async function captureDeployment(
   const checkRecovery = (ofEtcd: RecoveryCheck | undefined) => withBoshRecovery(ofEtcd, { deployment, director: {} });
   const placements = await director.observePlacements(deployment);
   const groups = placements.map(({ instance }) => instance.group);
+  const { isOn, configs } = await observeResurrection(director);
+  const lasting = configs.filter(({ name }) => name !== pauseConfigName(deployment));
+  const resurrection = judgeResurrection({ isOn, configs: lasting }, deployment, watchedGroups(placements));
   const hasMasters = masters !== undefined || groups.includes("master");
   const observation = hasMasters ? undefined : await identifyGroups(director, deployment, placements);
   const hasRules = observation !== undefined && isFoundation(observation.layout);
@@ -51,13 +55,13 @@ export async function captureDeployment(
     };
     return {
       isCloudFoundry: false,
-      isResurrectionOn: valueIn(await director.isResurrectionOn()),
+      resurrection,
       settings,
       notes: [],
       checkRecovery,
     };
   }
-  const { layout, isResurrectionOn } = observation;
+  const { layout } = observation;
   const foundation = hasRules ? await captureFoundation(deployment, observation, options) : undefined;
   const unknown = layout.groups
     .filter(({ knownBy, size }) => knownBy === "nothing" && size > 1)
@@ -78,7 +82,7 @@ export async function captureDeployment(
   ];
   return {
     isCloudFoundry: true,
-    isResurrectionOn,
+    resurrection,
     settings,
     notes: notes.map((line) => printable(line)),
     checkRecovery,

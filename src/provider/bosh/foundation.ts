@@ -41,7 +41,10 @@ const declaredSchema = z.object(foundationInputsSchema.shape).omit({ violations:
 type Declared = z.infer<typeof declaredSchema>;
 
 // An observation without faults, used to check the declaration on its own.
-const nothingObserved: FoundationObservation = { instances: [], isResurrectionOn: true, groupsNotResurrected: [] };
+const nothingObserved: FoundationObservation = {
+  instances: [],
+  resurrection: { isOff: false, isSwitchOn: true, disabledBy: [], unreadable: [] },
+};
 
 interface Observed {
   readonly declared: Declared;

@@ -13,6 +13,7 @@ import {
   type RunResult,
 } from "../run-result";
 import { type ClusterHistory, clusterClauses } from "./cluster-detail";
+import { directorClauses } from "./director-clauses";
 import { errorClauses, resourceClauses } from "./engine-clauses";
 
 /** The exit codes that all commands share. */
@@ -259,13 +260,6 @@ export function skippedClauses({ skipped = [] }: Pick<RunResult, "skipped">): re
     .filter(({ count }) => count > 0)
     .map(({ state, count }) => `${count} ${state}`);
   return counts.length === 0 ? [] : [`not checked: ${counts.join(", ")}`];
-}
-
-/** Counts the changes to the whole director, planned or made. */
-function directorClauses({ isPreview, plan, steps }: RunOutcome): readonly string[] {
-  const all = isPreview ? plan : steps.filter(({ outcome }) => outcome === "done");
-  const count = all.filter(({ where }) => where === wholeDirector).length;
-  return count === 0 ? [] : [`${countText(count, "director-wide change")} ${isPreview ? "planned" : "made"}`];
 }
 
 function unreachableClauses({ blockers, noun }: RunOutcome): readonly string[] {

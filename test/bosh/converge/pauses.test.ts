@@ -20,7 +20,8 @@ describe("pauses of the resurrector", () => {
     for (const [name, holder] of Object.entries(holders))
       await access.writeConfig(pauseConfigName(name), renderPause(name, holder), "0");
     const declared = { isOn: true, configs: [], deployments: ["own", "own-but-held"] };
-    expect(await convergeResurrection(declared, access, isHolderAlive)).to.deep.equal([]);
+    const { drifts, blockers } = await convergeResurrection(declared, { director: access, isHolderAlive });
+    expect([drifts, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["repair-under-way"]]);
     const left = (await access.observeConfigs()).map(({ name }) => name);
     expect(left).to.deep.equal(["other", "own-but-held"].map(pauseConfigName));
   });
@@ -44,7 +45,8 @@ describe("pauses of the resurrector", () => {
   it("do not change the global setting if it cannot be read", async () => {
     const director = practiceDirector({ version: "268.2.0 (00000000)" });
     director.isResurrectionOn = false;
-    expect(await convergeResurrection({ isOn: true, configs: [] }, accessDirectly(director))).to.deep.equal([]);
+    const left = await convergeResurrection({ isOn: true, configs: [] }, { director: accessDirectly(director) });
+    expect([left.drifts, left.blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["resurrection-unknown"]]);
     expect(director.isResurrectionOn).to.equal(false);
   });
 });

@@ -5,7 +5,7 @@ import type { BoshDeploymentDeclaration, BoshObservation, BoshPlan } from "../..
 import { isEtcdFailing } from "../../../src/bosh/condition";
 import { type InstanceRef, instanceName, isSameInstance } from "../../../src/bosh/deployment";
 import type { GroupQuorum } from "../../../src/bosh/director-access";
-import { isResurrectionActive } from "../../../src/bosh/plan/resurrection";
+import { judgeResurrection } from "../../../src/bosh/plan/resurrection-verdict";
 import { leftoverPauses, pauseConfigName, pauseRules } from "../../../src/bosh/resurrection";
 import { type BoshStep, changedInstances, isDisruptiveBoshStep } from "../../../src/bosh/step";
 import type { RandomProperty } from "../../property/random-property";
@@ -157,7 +157,7 @@ export const checkers: Readonly<Record<string, Checker>> = {
     const first = steps.findIndex(isDisruptiveBoshStep);
     const last = steps.findLastIndex(isDisruptiveBoshStep);
     const isHeld = observation.isPauseOurs;
-    if (first !== -1 && !isHeld && isResurrectionActive(before, deployment, "cell")) {
+    if (first !== -1 && !isHeld && !judgeResurrection(before, deployment, ["cell"]).isOff) {
       if (at("pauseResurrection") === -1 || at("pauseResurrection") > first) return "no pause";
       if (at("waitForMonitor") === -1 || at("waitForMonitor") > first) return "no wait for the monitor";
     }

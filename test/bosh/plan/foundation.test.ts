@@ -9,6 +9,10 @@ import { checkFoundation, foundationLevel } from "../../../src/bosh/plan/foundat
 import { instanceCountRules } from "../../../src/bosh/plan/foundation/counts";
 import { expectWording } from "../../wording";
 
+const resurrecting = (verdict: Partial<FoundationObservation["resurrection"]> = {}) => ({
+  resurrection: { isOff: false, isSwitchOn: true, disabledBy: [], unreadable: [], ...verdict },
+});
+
 const zones = ["az1", "az2", "az3"];
 
 function cells(
@@ -56,7 +60,7 @@ function check(
   declaration: Partial<FoundationDeclaration> = {},
   observation: Partial<FoundationObservation> = {},
 ): readonly (readonly [FoundationRule, string, string])[] {
-  const observed = { instances: good, isResurrectionOn: true, groupsNotResurrected: [], ...observation };
+  const observed = { instances: good, ...resurrecting(), ...observation };
   return checkFoundation(declare(declaration), observed).map((finding) => [
     finding.about as FoundationRule,
     foundationLevel(finding),
@@ -178,17 +182,25 @@ describe("checkFoundation", () => {
 
   it("neither passes nor fails the resurrector rule if the setting cannot be read", () => {
     const severities = (mandatory: readonly FoundationRule[]) =>
-      check({ mandatory: [...mandatory] }, { isResurrectionOn: undefined }).map((finding) => finding.slice(0, 2));
+      check({ mandatory: [...mandatory] }, resurrecting({ isSwitchOn: undefined })).map((finding) =>
+        finding.slice(0, 2),
+      );
     expect(severities([])).to.deep.equal([["resurrector", "notice"]]);
     expect(severities(["resurrector"])).to.deep.equal([["resurrector", "warning"]]);
   });
 
   it("requires the resurrector to be on for every group", () => {
-    expect(check({ mandatory: ["resurrector"] }, { isResurrectionOn: false })[0]?.slice(0, 2)).to.deep.equal([
+    expect(check({ mandatory: ["resurrector"] }, resurrecting({ isSwitchOn: false }))[0]?.slice(0, 2)).to.deep.equal([
       "resurrector",
       "mandatory",
     ]);
-    expectFindings(check({}, { groupsNotResurrected: ["mysql"] }), ["resurrector", "warning"]);
+    const disabledBy = [{ config: "ops", groups: ["mysql"] }];
+    expectFindings(check({}, resurrecting({ disabledBy })), ["resurrector", "warning"]);
+  });
+
+  it("does not count the resurrector's rule as met while a config cannot be read", () => {
+    const unreadable = [{ config: "ops", reason: "it is not valid YAML" }];
+    expectFindings(check({ mandatory: ["resurrector"] }, resurrecting({ unreadable })), ["resurrector", "warning"]);
   });
 
   it("lists mandatory findings first", () => {

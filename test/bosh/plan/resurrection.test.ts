@@ -1,13 +1,15 @@
 import { expect } from "chai";
-import { diffResurrection, explainMeltdown, isGroupResurrected } from "../../../src/bosh/plan/resurrection";
+import { explainMeltdown, planResurrection, type ResurrectionDeclaration } from "../../../src/bosh/plan/resurrection";
+import { judgeResurrection } from "../../../src/bosh/plan/resurrection-verdict";
 import {
-  parseRules,
   pauseConfigName,
   pauseRules,
   type ResurrectionRule,
+  type ResurrectionState,
   renderRules,
 } from "../../../src/bosh/resurrection";
-import { isRecoveryError } from "../../../src/core/errors";
+import { readConfig } from "../../../src/bosh/resurrection-config";
+import { seen } from "../../../src/nodes/observation";
 import { expectWording } from "../../wording";
 
 function rule(
@@ -20,7 +22,13 @@ function rule(
   return { enabled, include: filter(include), exclude: filter(exclude) };
 }
 
-describe("isGroupResurrected", () => {
+const read = (content: string) => readConfig({ name: "ops", id: "1", content });
+const isResurrected = (rules: readonly ResurrectionRule[], deployment = "cf") =>
+  !judgeResurrection({ isOn: true, configs: [{ name: "ops", rules }] }, deployment, ["mysql"]).isOff;
+const driftsOf = (declared: ResurrectionDeclaration, state: ResurrectionState) =>
+  planResurrection(declared, { ...state, affected: seen(new Map()) }).drifts;
+
+describe("judgeResurrection", () => {
   const cases: readonly (readonly [name: string, rules: readonly ResurrectionRule[], want: boolean])[] = [
     ["there is no rule", [], true],
     ["a rule without include switches all off", [rule(false)], false],
@@ -33,36 +41,47 @@ describe("isGroupResurrected", () => {
     ["a rule names both", [rule(false, { deployments: ["cf"], instanceGroups: ["mysql"] })], false],
     ["it is excluded from a rule", [rule(false, undefined, { instanceGroups: ["mysql"] })], true],
     ["an exclusion has no lists, which excludes nothing", [rule(false, undefined, {})], false],
+    ["an inclusion has an empty list, which includes all", [rule(false, { deployments: [] })], false],
+    ["an exclusion has an empty list", [rule(false, undefined, { deployments: [] })], false],
+    [
+      "only one list of an exclusion matches",
+      [rule(false, undefined, { deployments: ["cf"], instanceGroups: ["api"] })],
+      false,
+    ],
     ["one rule allows and another forbids", [rule(true), rule(false, { instanceGroups: ["mysql"] })], false],
   ];
   for (const [name, rules, want] of cases) {
-    it(`is ${want} when ${name}`, () => expect(isGroupResurrected([{ rules }], "cf", "mysql")).to.equal(want));
+    it(`${want ? "resurrects" : "does not resurrect"} when ${name}`, () => expect(isResurrected(rules)).to.equal(want));
   }
 
-  it("is false only for the deployment that quorate paused", () => {
-    const paused = [{ rules: pauseRules("cf") }];
-    expect([isGroupResurrected(paused, "cf", "mysql"), isGroupResurrected(paused, "other", "mysql")]).to.deep.equal([
+  it("is off only for the deployment that quorate paused", () => {
+    expect(["cf", "other"].map((name) => isResurrected(pauseRules("cf"), name))).to.deep.equal([false, true]);
+  });
+
+  it("does not rely on a disabled rule while another config cannot be loaded", () => {
+    const configs = [read("rules: [{enabled: false}]"), read("rules: [")];
+    expect([true, false].map((isOn) => judgeResurrection({ isOn, configs }, "cf", ["mysql"]).isOff)).to.deep.equal([
       false,
       true,
     ]);
   });
 });
 
-describe("diffResurrection", () => {
+describe("the drifts of planResurrection", () => {
   const stored = { name: "quiet", id: "7", rules: [rule(false, { instanceGroups: ["b", "a"] })] };
 
   it("finds no drift when only the order of names differs", () => {
     const declared = { isOn: true, configs: [{ name: "quiet", rules: [rule(false, { instanceGroups: ["a", "b"] })] }] };
-    expect(diffResurrection(declared, { isOn: true, configs: [stored] })).to.deep.equal([]);
+    expect(driftsOf(declared, { isOn: true, configs: [stored] })).to.deep.equal([]);
   });
 
   it("finds a resurrector that is off", () => {
-    expect(diffResurrection({ isOn: true, configs: [] }, { isOn: false, configs: [] })).to.deep.equal([
+    expect(driftsOf({ isOn: true, configs: [] }, { isOn: false, configs: [] })).to.deep.equal([
       { kind: "switch", isOn: false, wantedOn: true },
     ]);
   });
 
-  it("finds missing and changed configs, and ignores undeclared ones", () => {
+  it("finds missing and changed configs, and changes no undeclared one", () => {
     const declared = {
       isOn: true,
       configs: [
@@ -72,7 +91,7 @@ describe("diffResurrection", () => {
     };
     const other = { name: "somebody-else", id: "9", rules: [rule(false)] };
     expect(
-      diffResurrection(declared, { isOn: true, configs: [stored, other] }).map((drift) => [
+      driftsOf(declared, { isOn: true, configs: [stored, other] }).map((drift) => [
         drift.kind,
         "name" in drift ? drift.name : "",
       ]),
@@ -85,32 +104,54 @@ describe("diffResurrection", () => {
   it("lists a leftover pause first", () => {
     const left = { name: pauseConfigName("cf"), id: "3", rules: pauseRules("cf") };
     expect(
-      diffResurrection({ isOn: true, configs: [] }, { isOn: false, configs: [left] }).map(({ kind }) => kind),
+      driftsOf({ isOn: true, configs: [] }, { isOn: false, configs: [left] }).map(({ kind }) => kind),
     ).to.deep.equal(["pause-left", "switch"]);
   });
 });
 
-describe("parseRules", () => {
+describe("readConfig", () => {
   it("reads back what renderRules writes", () => {
-    const rules = [rule(true), rule(false, { deployments: ["cf"] }, { instanceGroups: ["router"] })];
-    expect(parseRules("x", renderRules(rules))).to.deep.equal(rules);
+    const rules = [rule(true), rule(false, { deployments: ["cf", "no"] }, { instanceGroups: ["router"] })];
+    expect(renderRules(read(renderRules(rules)).rules)).to.equal(renderRules(rules));
   });
 
-  it("reads a file as the director stores it", () => {
-    const content = "rules:\n- enabled: false\n  include:\n    deployments:\n    - cf\n";
-    expect(parseRules("x", content)).to.deep.equal([rule(false, { deployments: ["cf"] })]);
-  });
+  const cases: readonly (readonly [content: string, isResurrected: boolean, skippedRules?: number])[] = [
+    ["rules:\n- enabled: false\n  include:\n    deployments:\n    - cf\n", false],
+    ["rules: [{enabled: no}]", false],
+    ["rules: [{enabled: oFF}]", false],
+    ["rules: [{enabled: yes}]", true],
+    ["rules: [{enabled: true, enabled: false}]", false],
+    ["rules: [{<<: {enabled: false}}]", false],
+    ["rules: {enabled: false}", false],
+    ["rules: [[{enabled: false}]]", false],
+    ["rules: [{enabled: false, include: {deployments: null}}]", false],
+    ["rules: [{enabled: false, include: {deployment: [other]}}]", false],
+    ["rules: [{enabled: false, include: {deployments: cf-prod}}]", false],
+    ["rules: [{enabled: false, include: {deployments: other}}]", true],
+    ["rules: [{enabled: maybe}, {enabled: false}]", false, 1],
+    ["rules: [{enabled: n}, {enabled: 'false'}, {enabled: false, include: null}, off]", true, 4],
+    ["other: 1", true],
+  ];
+  for (const [content, want, skippedRules] of cases) {
+    it(`reads ${JSON.stringify(content)} as the health monitor does`, () => {
+      const config = read(content);
+      expect([isResurrected(config.rules), config.skippedRules, config.unreadable]).to.deep.equal([
+        want,
+        skippedRules,
+        undefined,
+      ]);
+    });
+  }
 
-  it("refuses what the monitor would ignore", () => {
-    for (const content of ["rules: [{enabled: maybe}]", "rules: [", "- 1"]) {
-      let code: string | undefined;
-      try {
-        parseRules("bad", content);
-      } catch (error) {
-        code = isRecoveryError(error) ? error.code : undefined;
-      }
-      expect(code, content).to.equal("input");
-    }
+  it("gives a reason if the effect of a config is unknown", () => {
+    const contents = [
+      "rules: [",
+      "- 1",
+      "a: &a {enabled: true}\nrules: [*a]",
+      ":rules: []",
+      "rules: [{enabled: false, include: {deployments: 5}}]",
+    ];
+    expectWording(contents.map((content) => read(content).unreadable));
   });
 });
 

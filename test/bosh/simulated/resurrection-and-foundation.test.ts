@@ -12,6 +12,8 @@ const rules = [
 ];
 const declared = { isOn: true, configs: [{ name: "no-mysql", rules }] };
 
+const settled = { drifts: [], overrides: [], blockers: [] };
+
 function arrange() {
   const director = practiceDirector({ deployments: [cfDeployment(startMs)] });
   return { director, access: accessDirectly(director) };
@@ -23,26 +25,26 @@ describe("convergeResurrection", () => {
     director.isResurrectionOn = false;
     const left = pauseConfigName("other");
     await access.writeConfig(left, renderRules(pauseRules("other")), "0");
-    expect(await convergeResurrection(declared, access)).to.deep.equal([]);
+    expect(await convergeResurrection(declared, { director: access })).to.deep.equal(settled);
     const state = await observeResurrection(access);
     expect([state.isOn, state.configs.map(({ name }) => name)]).to.deep.equal([true, ["no-mysql"]]);
     const id = state.configs[0]?.id;
-    await convergeResurrection(declared, access);
+    await convergeResurrection(declared, { director: access });
     expect((await observeResurrection(access)).configs[0]?.id).to.equal(id);
   });
 
   it("replaces a declared config that was changed or is invalid", async () => {
-    for (const content of ["rules: []\n", "rules: [{enabled: maybe}]\n"]) {
+    for (const content of ["rules: []\n", "rules: [{enabled: maybe}]\n", "rules: &all []\nsame: *all\n"]) {
       const { access } = arrange();
       await access.writeConfig("no-mysql", content, "0");
-      expect(await convergeResurrection(declared, access)).to.deep.equal([]);
+      expect(await convergeResurrection(declared, { director: access })).to.deep.equal(settled);
     }
   });
 
   it("leaves configs of other names alone", async () => {
     const { access } = arrange();
     await access.writeConfig("ops", "rules: []\n", "0");
-    await convergeResurrection(declared, access);
+    await convergeResurrection(declared, { director: access });
     expect((await access.observeConfigs()).map(({ name }) => name)).to.deep.equal(["no-mysql", "ops"]);
   });
 });
@@ -50,7 +52,7 @@ describe("convergeResurrection", () => {
 describe("observeFoundation", () => {
   it("finds the weaknesses of the zone outage test's foundation, without starting a task", async () => {
     const { director, access } = arrange();
-    await convergeResurrection(declared, access);
+    await convergeResurrection(declared, { director: access });
     const observation = await observeFoundation(access, cfDeploymentName);
     const findings = checkFoundation(
       {

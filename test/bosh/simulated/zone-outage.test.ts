@@ -1,11 +1,11 @@
 // A Cloud Foundry zone outage test: a zone with 16 VMs loses power and gets it back, and a cloud check recovers the VMs.
 import { expect } from "chai";
 import type { BoshDeploymentDeclaration } from "../../../src/bosh/bosh-plan";
-import { observeResurrection } from "../../../src/bosh/converge/observe";
+import { observeResurrectionOf } from "../../../src/bosh/converge/resurrection";
 import { convergeBosh } from "../../../src/bosh/converge/round";
 import { estimateRecoveryMs } from "../../../src/bosh/estimate";
 import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
-import { diffResurrection } from "../../../src/bosh/plan/resurrection";
+import { planResurrection } from "../../../src/bosh/plan/resurrection";
 import { accessDirectly } from "../../../src/bosh/simulated/direct-access";
 import { cfDeployment, cfDeploymentName as deployment } from "../../../src/bosh/simulated/scenarios";
 import type { SimulatedDirector } from "../../../src/bosh/simulated/simulated-director";
@@ -151,10 +151,10 @@ describe("a zone that loses power and comes back", () => {
     director.isResurrectionOn = false;
     const access = accessDirectly(director);
     const declared = { isOn: true, configs: [] };
-    expect(diffResurrection(declared, await observeResurrection(access))).to.deep.equal([
+    expect(planResurrection(declared, await observeResurrectionOf([], { director: access })).drifts).to.deep.equal([
       { kind: "switch", isOn: false, wantedOn: true },
     ]);
     await access.setResurrection(true);
-    expect(diffResurrection(declared, await observeResurrection(access))).to.deep.equal([]);
+    expect(planResurrection(declared, await observeResurrectionOf([], { director: access })).drifts).to.deep.equal([]);
   });
 });

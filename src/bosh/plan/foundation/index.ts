@@ -5,6 +5,7 @@
 import { unreachable } from "../../../core/errors";
 import { type Finding, fault, note } from "../../../core/finding";
 import type { CellCapacity, FoundationDeclaration, FoundationObservation, FoundationRule } from "../../foundation";
+import { showConfigCommand } from "../../resurrection";
 import { checkInstances } from "./instances";
 import { placementOf, type RuleResult, unchecked } from "./rule";
 import { effectiveSettings, findDisagreements } from "./settings";
@@ -39,7 +40,6 @@ export function checkFoundation(
     ...(declaration.cells === undefined ? [] : checkCells(declaration.cells)),
     ...(declaration.cells === undefined && layout !== undefined ? [unknownCells] : []),
     ...checkResurrector(declaration, observation),
-    ...(observation.isResurrectionOn === undefined ? [unreadSwitch] : []),
   ];
   const disagreements = layout === undefined ? [] : findDisagreements(declaration, layout);
   const rank = { mandatory: 0, warning: 1, notice: 2 } as const;
@@ -180,15 +180,27 @@ function checkCapacity(
 }
 
 function checkResurrector(
-  declaration: FoundationDeclaration,
-  observation: FoundationObservation,
+  { deployment }: FoundationDeclaration,
+  { resurrection: { isSwitchOn, disabledBy, unreadable } }: FoundationObservation,
 ): readonly RuleResult[] {
-  if (observation.isResurrectionOn === false) {
-    const message = "the resurrector is off for all deployments on the director";
-    return [{ rule: "resurrector", message, advice: "run `bosh update-resurrection on`" }];
-  }
-  if (observation.groupsNotResurrected.length === 0) return [];
-  const groups = observation.groupsNotResurrected.join(", ");
-  const message = `resurrection configs disable the resurrector for ${groups} in '${declaration.deployment}'`;
-  return [{ rule: "resurrector", message, advice: "check `bosh configs --type=resurrection`" }];
+  const switchedOff: RuleResult = {
+    rule: "resurrector",
+    message: "the resurrector is off for all deployments on the director",
+    advice: "run `bosh update-resurrection on`",
+  };
+  const check = (config: string): string => `check \`${showConfigCommand(config)}\``;
+  return [
+    ...(isSwitchOn === false ? [switchedOff] : []),
+    ...disabledBy.map(
+      ({ config, groups }): RuleResult => ({
+        rule: "resurrector",
+        message: `the resurrection config '${config}' disables the resurrector for ${groups.join(", ")} in '${deployment}'`,
+        advice: check(config),
+      }),
+    ),
+    ...unreadable.map(({ config, reason }) =>
+      unchecked("resurrector", `the resurrection config '${config}' could not be read: ${reason}`, check(config)),
+    ),
+    ...(isSwitchOn === undefined ? [unreadSwitch] : []),
+  ];
 }
