@@ -6,7 +6,7 @@ import { report } from "./runner/events";
 /** QUORATE_TEST_ALL=1 runs every case of every matrix. */
 export const runsAll = process.env.QUORATE_TEST_ALL === "1";
 
-/** The seed of the fast tier and the core, which give the same result on every commit. */
+/** The seed of the fast tier, the integration tier and the core, which give the same result on every commit. */
 export const fixedSeed = "quorate";
 
 /** Chooses the cases. For the other tiers, the runner sets QUORATE_TEST_SEED to the commit. */

@@ -18,7 +18,7 @@ import { cacheHome } from "./runner/run-mocha";
 import { inBatches, withinLimit } from "./runner/schedule";
 import { summarize } from "./runner/summary";
 import { minutesLeft, setTimeLimit, withTimeout } from "./runner/time-limit";
-import { allFiles, fastTierBudgetSeconds, filesOf, specOf, tierOf, tiers } from "./tiers";
+import { allFiles, filesOf, isAlwaysRun, specOf, tierOf, tiers } from "./tiers";
 
 const root = resolve(__dirname, "..");
 const recentCommits = 30;
@@ -27,7 +27,7 @@ const usage = `usage: test/run.ts (all | core | ${tiers.map(({ name }) => name).
        test/run.ts --changed [BASE]
 
   test/PATH          run only the files whose path starts like this
-  --changed [BASE]   run the fast and long tiers, and the real tests that the changes since BASE affect
+  --changed [BASE]   run the fast, integration and long tiers, and the real tests that the changes since BASE affect
   --whole            run every case of every matrix, instead of one of each kind
   --within MINUTES   run what fits: the tests of the last ${recentCommits} commits' changes, then a sample
   --resume           keep the results, and skip the files that have one for this commit
@@ -62,7 +62,7 @@ function select({ changed, words }: Options) {
   if (changed) {
     if (words.length > 1) throw new UsageError("--changed takes one commit, and no tier or path");
     const affected = filesFor(changedFiles(root, words[0]));
-    return { entries: [], files: [...new Set([...filesOf("fast"), ...filesOf("long"), ...affected])] };
+    return { entries: [], files: [...new Set([...allFiles().filter(isAlwaysRun), ...filesOf("long"), ...affected])] };
   }
   const paths = words.filter((word) => !["all", "core", ...tiers.map(({ name }) => name)].includes(word));
   const isWanted = (file: string) => paths.length === 0 || paths.some((path) => specOf(file).startsWith(path));
@@ -91,7 +91,7 @@ function remaining({ entries, files }: ReturnType<typeof select>, results: reado
   };
 }
 
-/** The fast tier has fixed seeds. The other tiers vary with the commit. */
+/** The fast and integration tiers have fixed seeds. The other tiers vary with the commit. */
 const varyingSeed = process.env.QUORATE_TEST_SEED ?? currentCommit(root) ?? "no commit";
 
 function schedule(files: readonly string[], { within }: Options, stopped: AbortSignal) {
@@ -120,19 +120,17 @@ async function* runSelected({ entries, files }: ReturnType<typeof select>, optio
   const { batches, signal } = schedule(files, options, stopped);
   for (const batch of batches) {
     if (signal.aborted) return;
-    const isFast = tierOf(batch[0] ?? "") === "fast";
+    const seed = isAlwaysRun(batch[0] ?? "") ? undefined : varyingSeed;
     const variables = {
-      ...(isFast ? {} : { QUORATE_TEST_SEED: varyingSeed }),
+      ...(seed !== undefined && { QUORATE_TEST_SEED: seed }),
       ...(options.whole && { QUORATE_TEST_ALL: "1" }),
     };
     const startMs = Date.now();
     const results = await runFiles(batch, { variables, signal });
     const seconds = Math.round((Date.now() - startMs) / 1000);
     yield results.length === 0 && !stopped.aborted ? batch.map((file) => stoppedAtLimit(file, seconds)) : results;
-    const note = isFast
-      ? `the budget of the fast tier is ${fastTierBudgetSeconds} s`
-      : `QUORATE_TEST_SEED=${varyingSeed}`;
-    print(`== ${signal.aborted ? "stopped after" : "took"} ${seconds} s; ${note}`);
+    const note = seed === undefined ? "" : `; QUORATE_TEST_SEED=${seed}`;
+    print(`== ${signal.aborted ? "stopped after" : "took"} ${seconds} s${note}`);
   }
 }
 

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { reachedFrom } from "./imports";
-import { filesOf, longFiles, specOf, tiers } from "./tiers";
+import { filesOf, specOf, tiers } from "./tiers";
 
 const root = path.resolve(__dirname, "..");
 
@@ -14,20 +14,16 @@ describe("the test tiers", () => {
     expect([...listed].sort()).to.deep.equal(all.filter((name) => name.endsWith(".test.ts")).sort());
   });
 
-  it("list only long files that exist", () => {
-    expect(filesOf("long")).to.have.members(longFiles);
-  });
-
   it("each have an npm script and test files", () => {
     const { scripts } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"));
     for (const { name } of tiers) expect(scripts).to.have.property(name === "fast" ? "test" : `test:${name}`);
     for (const { name } of tiers) expect(filesOf(name), name).not.to.deep.equal([]);
   });
 
-  it("keep the fast and long tiers free of helpers that install software or need root or real components", () => {
+  it("keep the fast, integration and long tiers free of helpers that install software or need root or real components", () => {
     const installing =
       /^test\/real\/((host|ansible|browser|clis)\/|etcd\/loopback-(cluster|nodes)\.ts$|lab\/(requirements|binaries|site|host)\.ts$)/;
-    const wrong = [...filesOf("fast"), ...filesOf("long")].flatMap((file) =>
+    const wrong = [...filesOf("fast"), ...filesOf("integration"), ...filesOf("long")].flatMap((file) =>
       [...reachedFrom(specOf(file))].filter((one) => installing.test(one)).map((one) => `${file} reaches ${one}`),
     );
     expect(wrong).to.deep.equal([]);

@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import { core } from "../core-list";
-import { tierOf } from "../tiers";
+import { isAlwaysRun } from "../tiers";
 import { findClaims } from "./claims";
 import { disableGuard } from "./disable";
 import { findGuards, readGuardedFiles, unmarkedRefusals } from "./markers";
@@ -19,7 +19,7 @@ describe("the guards", function () {
     const claims = await findClaims();
     const alwaysRun = claims.filter(
       ({ file, title }) =>
-        tierOf(file) === "fast" || core.some((entry) => entry.file === file && (entry.only?.test(title) ?? true)),
+        isAlwaysRun(file) || core.some((entry) => entry.file === file && (entry.only?.test(title) ?? true)),
     );
     expect({
       unclaimed: names.filter((name) => !alwaysRun.some(({ guard }) => guard === name)),

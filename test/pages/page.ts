@@ -22,7 +22,7 @@ interface Block {
   readonly text: string;
 }
 
-/** The repository paths of the pages whose commands are tested. test/cli/printed-commands.test.ts has the examples of the help. */
+/** The repository paths of the pages whose commands are tested. test/long/cli/printed-commands.test.ts has the examples of the help. */
 export const pages: readonly string[] = [
   "README.md",
   ...["docs", "docs/how-to", "docs/reference"].flatMap((directory) =>

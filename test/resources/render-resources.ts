@@ -12,7 +12,7 @@ import {
 
 /**
  * The outputs that keep the type of an earlier release, whose programs read them without a check. The input has become optional since.
- * test/compat/types.test.ts finds such outputs.
+ * test/long/compat/types.test.ts finds such outputs.
  */
 const releasedOutputs: Readonly<Record<string, { readonly type: string; readonly note: string }>> = {
   zones: { type: "readonly string[]", note: "The output is unset if the input is." },

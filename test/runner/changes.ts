@@ -1,8 +1,8 @@
-// Maps changed files to the tests to run in addition to the fast tier. Used by `--changed` and `--within`.
+// Maps changed files to the tests to run in addition to the fast and integration tiers. Used by `--changed` and `--within`.
 // The rules are shown in docs/development/tests.md.
 
 import { reachedFrom } from "../imports";
-import { allFiles, specOf, tierOf } from "../tiers";
+import { allFiles, isAlwaysRun, specOf, tierOf } from "../tiers";
 
 export interface ChangeRule {
   /** Path prefixes, relative to the repository. */
@@ -130,7 +130,7 @@ export const changeRules: readonly ChangeRule[] = [
   },
 ];
 
-/** Paths that need only the fast tests. A test checks that every file is listed here or in a rule. */
+/** Paths that need only the fast and integration tiers. A test checks that every file is listed here or in a rule. */
 export const fastTierOnly: readonly string[] = [
   ...[".ci", ".gitignore", ".mocharc.json", "biome.json", "knip.json", "tsconfig.json"],
   ...["CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "docs", ".github"],
@@ -140,7 +140,7 @@ export const fastTierOnly: readonly string[] = [
 /** Excluded because nearly every real test imports them, and the fast tests cover them. */
 const forEveryTier = /^test\/(matrix\.ts|skip\.ts|runner\/)/;
 
-/** Returns the tests beyond the fast tier to run for the changed files, as paths relative to test/. */
+/** Returns the tests beyond the fast and integration tiers to run for the changed files, as paths relative to test/. */
 export function filesFor(changed: readonly string[]): readonly string[] {
   const rules = changeRules.filter(({ change }) =>
     change.some((place) => changed.some((file) => file.startsWith(place))),
@@ -151,7 +151,7 @@ export function filesFor(changed: readonly string[]): readonly string[] {
   // Any test of a tier may read the tier's data files (scripts, host files, recordings).
   const data = own.filter((file) => !/\.(ts|md)$/.test(file)).map((file) => tierOf(file.replace(/^test\//, "")));
   return allFiles()
-    .filter((file) => tierOf(file) !== "fast")
+    .filter((file) => !isAlwaysRun(file))
     .filter(
       (file) =>
         wanted.some((prefix) => file.startsWith(prefix)) ||
@@ -168,5 +168,7 @@ export function renderChangeRules(): string {
     const files = run.length === 0 ? [] : [`test/{${run.map((one) => `${one}*`).join(",")}}`];
     return `| ${code(change)} | ${[code(files), note].filter((one) => one !== undefined && one !== "").join("; ")} |`;
   });
-  return ["| If you change | Run this in addition to `npm test` |", "|---|---|", ...rows].join("\n");
+  return ["| If you change | Run this in addition to the fast and integration tiers |", "|---|---|", ...rows].join(
+    "\n",
+  );
 }

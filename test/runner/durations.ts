@@ -2,15 +2,17 @@
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { tierOf } from "../tiers";
+import { type TierName, tierOf } from "../tiers";
 import type { FileResult } from "./result-store";
 
 const path = join(__dirname, "../durations.json");
 const recorded: Readonly<Record<string, number>> = JSON.parse(readFileSync(path, "utf8"));
 
+const guesses: Partial<Record<TierName, number>> = { fast: 1, integration: 10 };
+
 /** Returns the recorded duration of a file, or a guess for a new one. */
 export function secondsOf(file: string): number {
-  return recorded[file] ?? (tierOf(file) === "fast" ? 1 : 300);
+  return recorded[file] ?? guesses[tierOf(file)] ?? 300;
 }
 
 /** Records the files that ran whole and passed, and drops those that no longer exist. */

@@ -1,7 +1,7 @@
 // The step types of the etcd plan, derived from the list in kinds.ts. To add a step kind:
 // 1. Write its module and export it from kinds.ts.
 // 2. Add its template to templates/etcd/steps.
-// 3. Add a row to test/etcd/simulated/step-contract.ts and a sample to test/etcd/text/step-command.test.ts.
+// 3. Add a row to test/etcd/simulated/step-contract.ts and a sample to test/integration/etcd/text/step-command.test.ts.
 // 4. Use it in ../plan.
 
 import * as kinds from "./kinds";

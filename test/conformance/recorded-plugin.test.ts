@@ -1,5 +1,0 @@
-// The embedded engine behaves like the Pulumi CLI on the plugin that was recorded.
-
-import { describeRecordedSteps } from "./recorded-steps";
-
-describeRecordedSteps("recorded");
