@@ -13,6 +13,7 @@ import { openDirector } from "../runs/open/director";
 import { openNodes } from "../runs/open/nodes";
 import { runOf } from "../runs/record/recorder";
 import { socketScheme } from "../wire/private-listener";
+import { runTokenVariable } from "../wire/run-token";
 import { boshDeploymentResource } from "./bosh/deployment";
 import { foundationResource } from "./bosh/foundation";
 import { Masters } from "./bosh/masters";
@@ -47,7 +48,7 @@ async function main(): Promise<void> {
     boshResurrectionResource(openDirector),
     foundationResource(openDirector),
   ];
-  const engineLog = new EngineLog(engineAddress);
+  const engineLog = new EngineLog(engineAddress, process.env[runTokenVariable]);
   // The Pulumi CLI hides a provider's standard error, so send the verbose log through the engine instead. Quorate's embedded engine
   // does not need this, because it forwards standard error.
   if (!isEmbedded) redirectVerboseLog((line) => engineLog.log("", "info", line));
@@ -63,7 +64,7 @@ async function main(): Promise<void> {
     run: runOf(process.env),
     close: () => nodes.close(),
   };
-  process.stdout.write(`${await serveProvider(options, engineAddress)}\n`);
+  process.stdout.write(`${await serveProvider(options, engineAddress, process.env)}\n`);
 }
 
 void main();

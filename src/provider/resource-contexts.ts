@@ -28,6 +28,7 @@ export class ResourceContexts {
   private readonly reads = new Map<string, string>();
   /** URN -> the outputs with which the resource was read. Check does not get them. */
   private readonly outputs = new Map<string, PlainProperties | undefined>();
+  private readonly checked = new Set<string>();
   /** The stack's `quorate:` config keys, without that prefix. Undefined until the engine has configured the provider. */
   configKeys: readonly string[] | undefined;
 
@@ -91,6 +92,15 @@ export class ResourceContexts {
   /** Checks whether an engine is running the resource without having read it through this process. */
   isUnread(urn: string): boolean {
     return this.configKeys !== undefined && !this.reads.has(urn);
+  }
+
+  noteChecked(urn: string): void {
+    this.checked.add(urn);
+  }
+
+  /** Checks whether an engine sends inputs that have not passed Check. It does so only for a resource that it skips. */
+  isUnchecked(urn: string): boolean {
+    return this.configKeys !== undefined && !this.checked.has(urn);
   }
 
   /** A resource with an alias is read under its old URN and updated under its new one. Both calls belong in one run record. */

@@ -20,6 +20,7 @@ import { refuse, unary } from "../wire/grpc-handlers";
 import { takeDetailMethod } from "../wire/large-detail";
 import { nextRunMethod } from "../wire/next-run";
 import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
+import { checkToken } from "../wire/run-token";
 import { structOf } from "../wire/struct";
 import { diffResponse, problemsResponse } from "./diff-response";
 import type { EngineLog } from "./engine-log";
@@ -51,15 +52,20 @@ export interface ProviderOptions {
 
 /**
  * Starts the server and returns its address. If the engine listens on a Unix socket, the server uses a socket in the same directory.
- * Otherwise it uses a free loopback port.
+ * Otherwise it uses a free loopback port. `env` has the run's token.
  */
-export async function serveProvider(options: ProviderOptions, engineAddress = ""): Promise<string> {
-  const server = new Server({ "grpc.max_receive_message_length": -1, "grpc.max_send_message_length": -1 });
+export async function serveProvider(
+  options: ProviderOptions,
+  engineAddress = "",
+  env: NodeJS.ProcessEnv = {},
+): Promise<string> {
+  const sizes = { "grpc.max_receive_message_length": -1, "grpc.max_send_message_length": -1 };
+  const server = new Server({ ...sizes, interceptors: checkToken(env) });
   const provider = new Provider(options);
   server.addService(ResourceProviderService, provider.implementation());
   server.addService({ takeDetail: takeDetailMethod }, { takeDetail: unary(takeDetail) });
   if (!engineAddress.startsWith(socketScheme)) return String(await listenOnLoopback(server));
-  const nextRun = unary(async (env: NodeJS.ProcessEnv) => provider.startRun(env, engineAddress));
+  const nextRun = unary(async (next: NodeJS.ProcessEnv) => provider.startRun(next, engineAddress));
   server.addService({ nextRun: nextRunMethod }, { nextRun });
   return listenAtSocket(server, join(dirname(engineAddress.slice(socketScheme.length)), `plugin-${process.pid}`));
 }
@@ -131,6 +137,7 @@ class Provider {
     const urn = request.getUrn();
     const type = this.typeOf(urn);
     const [olds, news] = [plainOf(request.getOlds()).value, plainOf(request.getNews())];
+    this.contexts.noteChecked(urn);
     const checked = checkKnown(type, news, olds);
     const inputs = checked.kind === "valid" ? checked.inputs : news.value;
     const canPlan = checked.kind === "valid" && news.unknownPaths.length === 0 && this.isPlainPulumi();
@@ -216,6 +223,11 @@ class Provider {
   ): Promise<Response> {
     const urn = request.getUrn();
     const type = this.typeOf(urn);
+    // Pulumi previews a skipped resource, even during an update, to get outputs for the program. A plan would look like work to come.
+    if (request.getPreview() && this.contexts.isUnchecked(urn)) {
+      await this.options.engineLog.log(urn, "warning", "not started: one of its dependencies did not succeed");
+      return response;
+    }
     const inputs = plainOf(properties);
     const { run } = this.options;
     this.refuseLimit(type, nameOf(urn));
@@ -236,6 +248,8 @@ class Provider {
     } else {
       const context = this.contexts.open({ ...call, phase: "preview" });
       const outputs = await withHintFor(context, type.preview(inputs.value, context));
+      // The messages are the plan and its blockers. Without them, nobody may approve the update.
+      this.options.engineLog.requireDelivered(urn);
       response.setProperties(structOf(wrapSecrets(outputs, withRecordedDigests(inputs, old.recorded))));
     }
     return response;

@@ -80,6 +80,7 @@ export async function openProviderOf(types: readonly ResourceType[], runFolder?:
   return {
     logged,
     send: (method: string, request: object) => call((done) => client[method](request, done)),
+    stopEngine: () => engine.forceShutdown(),
     close: () => {
       client.close();
       engine.forceShutdown();

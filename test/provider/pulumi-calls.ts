@@ -102,7 +102,7 @@ export async function openCluster(program: object, masters = new Masters(), dist
   const inject = (...faults: readonly Fault[]) =>
     world.change((before) => ({ world: advance(faults.reduce(injectFault, before), 120), result: undefined }));
   const pulumi = new PulumiCalls(provider, "ControlPlane", program as JsonObject);
-  return { world, inject, pulumi, close: provider.close };
+  return { world, inject, pulumi, provider, close: provider.close };
 }
 
 export const onAllNodes = (fault: object) => ["cp-0", "cp-1", "cp-2"].map((node) => ({ ...fault, node }) as Fault);

@@ -1,6 +1,7 @@
 // Starts a local plugin in the same way as Pulumi's Node.js language host, and reads the address that the plugin listens on.
 // Source: pulumi/pulumi sdk/nodejs/cmd/pulumi-language-nodejs/main.go (RunPlugin).
 
+import { randomBytes } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,6 +9,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { inputError } from "../../core/errors";
 import { forwardVerboseLine } from "../../core/verbose";
 import { socketScheme } from "../../wire/private-listener";
+import { runTokenVariable } from "../../wire/run-token";
 import { type ChildOptions, locateInSdk, startNode, typescriptHook } from "../child-process";
 import { cliOnlyError } from "../errors";
 import { gzipDetailsVariable } from "../grpc-call";
@@ -25,6 +27,8 @@ interface PluginStart extends Omit<ChildOptions, "args"> {
 export interface PluginProcess {
   /** The gRPC address. */
   readonly address: string;
+  /** The token that calls to the plugin must carry. */
+  readonly runToken: string;
   stop(): Promise<void>;
 }
 
@@ -78,12 +82,13 @@ export async function startPlugin(start: PluginStart): Promise<PluginProcess> {
   const printed: string[] = [];
   const listener = new EventEmitter();
   const served = once(listener, "address") as Promise<[string]>;
+  const runToken = randomBytes(32).toString("base64url");
   let address: string | undefined;
   const child = startNode({
     ...start,
     args: [...args, start.engineAddress],
     // The SDK's runner would spend seconds type-checking a plugin directory. TS_NODE_IGNORE makes its compiler skip all files.
-    env: { ...start.env, TS_NODE_IGNORE: ".*", [gzipDetailsVariable]: "1" },
+    env: { ...start.env, TS_NODE_IGNORE: ".*", [gzipDetailsVariable]: "1", [runTokenVariable]: runToken },
     onLine: (stream, line) => {
       // Do not turn verbose log lines into engine messages, because those messages go to stdout and into the JSON result.
       if (stream === "stderr" && forwardVerboseLine(line)) return;
@@ -97,7 +102,7 @@ export async function startPlugin(start: PluginStart): Promise<PluginProcess> {
   });
   const late = delay(startTimeoutMs, "late", { ref: false });
   const first = await Promise.race([served, child.ended.then((code) => `exited with ${code}`), late]);
-  if (typeof first === "object") return { address: first[0], stop: child.stop };
+  if (typeof first === "object") return { address: first[0], runToken, stop: child.stop };
   await child.stop();
   const why = first === "late" ? `did not start listening within ${startTimeoutMs / 1000} s` : first;
   throw inputError(`plugin ${start.plugin.name} ${why}: ${printed.slice(0, 3).join(" ").trim()}`, {

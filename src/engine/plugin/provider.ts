@@ -8,6 +8,7 @@ import * as messages from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import { nextRunMethod } from "../../wire/next-run";
 import { socketScheme } from "../../wire/private-listener";
+import { sendToken } from "../../wire/run-token";
 import { callIfImplemented, callUnary, describeCallError, findInitFailure, type UnaryCall, unary } from "../grpc-call";
 import type { ProjectPlugin } from "../project";
 import { containsUnknowns, type PropertyMap, renderStruct, withoutSecrets, withSecretsOf } from "../property-value";
@@ -52,6 +53,7 @@ export async function connectPlugin(
     "grpc.enable_channelz": 0,
     "grpc.max_receive_message_length": messageBytesMax,
     "grpc.max_send_message_length": messageBytesMax,
+    interceptors: sendToken(process.runToken),
   });
   const greeting = new messages.ProviderHandshakeRequest().setEngineAddress(engineAddress);
   greeting.setRootDirectory(plugin.directory).setProgramDirectory(plugin.directory).setConfigureWithUrn(true);
