@@ -90,11 +90,18 @@ export function parseCheckpoint(file: JsonObject, crypter: Crypter): Checkpoint 
       const state = parseResource(asObject(resource, "the resource of a pending operation"), crypter);
       return { resource: state, type: type as PendingOperation["type"] };
     }),
-    rest: { file: restOfFile, checkpoint: restOfCheckpoint, latest: restOfLatest },
+    rest: { file: restOfFile, checkpoint: restOfCheckpoint, latest: withoutManualEdit(restOfLatest) },
   };
   checkManifest(manifest);
   checkIntegrity(result);
   return result;
+}
+
+/** Pulumi notes the `pulumi state` command that made the last write. The note would be false after this engine's write. */
+function withoutManualEdit(latest: JsonObject): JsonObject {
+  if (!isJsonObject(latest.metadata)) return latest;
+  const { manual_edit: _note, ...metadata } = latest.metadata;
+  return { ...latest, metadata };
 }
 
 /** The state of a stack that has no resources yet. */

@@ -10,7 +10,7 @@ import { inputError, stateError } from "../core/errors";
 import { localStateDirectory } from "../core/state-directory";
 import { syncPath } from "../core/sync-path";
 import { cliOnlyError } from "./errors";
-import { backendUrlOf, type Project, readYamlFields } from "./project";
+import { backendUrlOf, type Project, readYamlFields, requireKnownBackend } from "./project";
 
 const filePrefix = "file://";
 
@@ -26,6 +26,7 @@ export interface FileBackend {
 
 /** Finds the backend. Like the Pulumi CLI, it resolves a relative path against the working directory. */
 export function findBackend(project: Project, cwd: string, env: NodeJS.ProcessEnv): FileBackend {
+  requireKnownBackend(project, env);
   const url = backendUrlOf(project, env);
   if (!url.startsWith(filePrefix)) return remoteBackend(url, env);
   const path = url.slice(filePrefix.length).split("?")[0] ?? "";
@@ -79,7 +80,7 @@ export function openBackend(backend: FileBackend): void {
   const legacy = existsSync(stacks) && readdirSync(stacks).some((name) => name.endsWith(".json"));
   if (legacy) {
     throw cliOnlyError(`${stacks} uses the legacy layout without project directories`, {
-      hint: "run `pulumi state upgrade` to convert it",
+      hint: "convert it with `pulumi state upgrade` of Pulumi 3.274.1 or older; newer releases cannot open it",
     });
   }
   if (!existsSync(backend.root)) {

@@ -1,23 +1,29 @@
-// Implements Pulumi's passphrase secrets provider (PBKDF2 and AES-256-GCM) and reads the passphrase from the environment.
+// Implements Pulumi's passphrase secrets provider (PBKDF2 or Argon2id, and AES-256-GCM) and reads the passphrase from the environment.
 
-import { createCipheriv, createDecipheriv, createHash, pbkdf2, randomBytes } from "node:crypto";
+import { argon2, createCipheriv, createDecipheriv, createHash, pbkdf2, randomBytes } from "node:crypto";
 import { promisify } from "node:util";
 import { inputError, isRecoveryError, type RecoveryError, stateError } from "../core/errors";
 import { readUserBytes } from "../core/user-file";
+import { cliOnlyError } from "./errors";
 
-const derive = promisify(pbkdf2);
-/** Must match Pulumi, because any other count derives a different key. Source: sdk/go/common/resource/config. */
-const iterations = 1_000_000;
 const keyBytes = 32;
 const nonceBytes = 12;
 const tagBytes = 16;
-const saltBytes = 8;
+const saltBytes = 16;
 /** A known plaintext, stored encrypted with the salt to detect a wrong passphrase. */
 const probe = "pulumi";
 
+/** The key function of each salt version. Other parameters would give another key. Source: pkg/secrets/passphrase/kdf.go. */
+const keyFunctions = {
+  v1: (passphrase: string, salt: Buffer): Promise<Buffer> =>
+    promisify(pbkdf2)(passphrase, salt, 1_000_000, keyBytes, "sha256"),
+  v2: (message: string, nonce: Buffer): Promise<Buffer> =>
+    promisify(argon2)("argon2id", { message, nonce, passes: 3, memory: 65_536, parallelism: 4, tagLength: keyBytes }),
+};
+
 /** Encrypts and decrypts the secrets of one stack. */
 export interface Crypter {
-  /** `v1:<salt>:<encrypted probe>`, as recorded in the state and the stack config file. */
+  /** `<version>:<salt>:<encrypted probe>`, as recorded in the state and the stack config file. */
   readonly salt: string;
   /** `v1:<nonce>:<ciphertext>`, both base64. */
   encrypt(plaintext: string): string;
@@ -60,14 +66,14 @@ function crypterOf(salt: string, key: Buffer): Crypter {
   };
 }
 
-/** Derived keys, cached by a digest of passphrase and salt because each derivation takes half a second. */
+/** Derived keys, cached by a digest of version, salt and passphrase because each derivation takes half a second. */
 const knownKeys = new Map<string, Promise<Buffer>>();
 
-function deriveKey(passphrase: string, salt: Buffer): Promise<Buffer> {
-  const digest = createHash("sha256").update(salt).update("\0").update(passphrase).digest("hex");
+function deriveKey(version: keyof typeof keyFunctions, passphrase: string, salt: Buffer): Promise<Buffer> {
+  const digest = createHash("sha256").update(version).update(salt).update("\0").update(passphrase).digest("hex");
   const known = knownKeys.get(digest);
   if (known !== undefined) return known;
-  const key = derive(passphrase, salt, iterations, keyBytes, "sha256");
+  const key = keyFunctions[version](passphrase, salt);
   knownKeys.set(digest, key);
   return key;
 }
@@ -75,19 +81,25 @@ function deriveKey(passphrase: string, salt: Buffer): Promise<Buffer> {
 /**
  * Creates a stack's crypter from its recorded salt. Generates a salt if the stack has none yet.
  *
- * @throws RecoveryError "input" if the passphrase is wrong, "state" if the recorded salt is malformed.
+ * @throws RecoveryError "input" if the passphrase is wrong, "state" if the recorded salt is malformed, "unsupported" if it has a newer version.
  */
 export async function openCrypter(passphrase: string, salt: string | undefined): Promise<Crypter> {
   if (salt === undefined) {
     const newSalt = randomBytes(saltBytes);
-    const key = await deriveKey(passphrase, newSalt);
+    // Like Pulumi, create the version that every CLI can read.
+    const key = await deriveKey("v1", passphrase, newSalt);
     return crypterOf(`v1:${newSalt.toString("base64")}:${encryptWith(key, probe)}`, key);
   }
-  const [version, encoded, ...rest] = salt.split(":");
-  if (version !== "v1" || encoded === undefined || rest.length !== 3) {
-    throw stateError("the stack's encryption salt is not in the form v1:<salt>:<check>; restore it from a backup");
-  }
-  const key = await deriveKey(passphrase, Buffer.from(encoded, "base64"));
+  const [version = "", encoded = "", ...rest] = salt.split(":");
+  const bytes = Buffer.from(encoded, "base64");
+  const isKnown = version === "v1" || version === "v2";
+  if (!isKnown && /^v\d+$/.test(version))
+    throw cliOnlyError(`the stack's encryption salt has version ${version}, but only v1 and v2 are supported`, {
+      hint: "upgrade Quorate, or use the Pulumi CLI that wrote the salt",
+    });
+  if (!isKnown || rest.length !== 3 || (version === "v2" && bytes.length !== saltBytes))
+    throw stateError("the stack's encryption salt is not a valid <version>:<salt>:<check>; restore it from a backup");
+  const key = await deriveKey(version, passphrase, bytes);
   // guard: state-with-wrong-passphrase
   if (decryptWith(key, rest.join(":")) !== probe) {
     throw wrongPassphraseError();

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { inputError } from "../core/errors";
 import { isJsonList, type JsonObject, type JsonValue, objectAt, textAt, valueAt } from "../core/json";
 import { readUserText } from "../core/user-file";
@@ -109,17 +109,41 @@ function pulumiHome(env: NodeJS.ProcessEnv): string {
   return home !== undefined && home !== "" ? home : join(env.HOME ?? homedir(), ".pulumi");
 }
 
-function readLoginUrl(env: NodeJS.ProcessEnv): string | undefined {
+function readLogin(env: NodeJS.ProcessEnv): JsonObject {
   try {
-    return textAt(JSON.parse(readFileSync(join(pulumiHome(env), "credentials.json"), "utf8")), "current");
+    return objectAt(JSON.parse(readFileSync(join(pulumiHome(env), "credentials.json"), "utf8")));
   } catch {
-    return undefined;
+    return {};
   }
+}
+
+function selectedBackendUrl(project: Project, env: NodeJS.ProcessEnv): string | undefined {
+  return env.PULUMI_BACKEND_URL || (project.backendUrl ?? textAt(readLogin(env), "current"));
 }
 
 /** Returns the first of these that is set: PULUMI_BACKEND_URL, `backend.url` in Pulumi.yaml, the Pulumi CLI's last login, file://~. */
 export function backendUrlOf(project: Project, env: NodeJS.ProcessEnv): string {
-  return env.PULUMI_BACKEND_URL || (project.backendUrl ?? readLoginUrl(env) ?? "file://~");
+  return selectedBackendUrl(project, env) ?? "file://~";
+}
+
+/**
+ * Checks that the default backend would not take the place of one that only the Pulumi CLI can name. A project that already has state in
+ * the default backend keeps it. Source: pulumi/pulumi pkg/auth/credentialhelper, sdk/go/common/util/securestore.
+ *
+ * @throws RecoveryError "input" if Pulumi's login is encrypted, or a credentials helper may select the backend.
+ */
+export function requireKnownBackend(project: Project, env: NodeJS.ProcessEnv): void {
+  if (selectedBackendUrl(project, env) !== undefined) return;
+  if (existsSync(join(env.HOME ?? homedir(), ".pulumi", "stacks", project.name))) return;
+  const login = readLogin(env);
+  const isEncrypted = login.$pulumiSecureStore !== undefined;
+  const onPath = (env.PATH ?? "").split(delimiter).map((directory) => join(directory, "pulumi-credential-helper"));
+  const helper = env.PULUMI_CREDENTIAL_HELPER || (textAt(login, "credentialHelper", "path") ?? onPath.find(existsSync));
+  if (!isEncrypted && (helper === undefined || helper === "none")) return;
+  const why = isEncrypted ? "Pulumi's login is encrypted" : `Pulumi may get it from the credentials helper ${helper}`;
+  throw inputError(`the state backend is unknown: ${why}`, {
+    hint: "set PULUMI_BACKEND_URL, or backend.url in Pulumi.yaml; `pulumi whoami --verbose` shows Pulumi's backend",
+  });
 }
 
 function selectionFile(project: Project, env: NodeJS.ProcessEnv): string {

@@ -52,6 +52,15 @@ describe("parseCheckpoint", () => {
     expect(scheduler?.inputs.token).to.deep.equal(new SecretValue("s3cr3t"));
   });
 
+  it("drops Pulumi's note that the last write was a manual edit", () => {
+    const text = changedState((_file, latest) => {
+      latest.metadata = { manual_edit: { command: "pulumi state protect" }, novel: 1 };
+    });
+    expect(JSON.parse(renderCheckpoint(parse(text), crypter, now)).checkpoint.latest.metadata).to.deep.equal({
+      novel: 1,
+    });
+  });
+
   it("preserves unknown fields at every level", () => {
     const text = changedState((file, latest, resources) => {
       file.novel = 1;

@@ -37,6 +37,24 @@ describe("file backend", () => {
     expect(findBackend(own, root, { ...env, PULUMI_BACKEND_URL: "file://~/states" }).root).to.equal("/home/ann/states");
   });
 
+  it("is not the home directory if only the Pulumi CLI can name it, unless the project's state is already there", () => {
+    const env = { HOME: root };
+    const login = (fields: object) => writeFileSync(join(root, ".pulumi/credentials.json"), JSON.stringify(fields));
+    const rootIn = (more = {}) => findBackend(project(), root, { ...env, ...more }).root;
+    mkdirSync(join(root, ".pulumi"));
+    expectError(() => rootIn({ PULUMI_CREDENTIAL_HELPER: "/opt/helper" }), "input");
+    writeFileSync(join(root, "pulumi-credential-helper"), "");
+    expect(() => rootIn({ PATH: root })).to.throw("pulumi-credential-helper");
+    login({ credentialHelper: { path: "/opt/saved" } });
+    expect(rootIn).to.throw("/opt/saved");
+    expect(rootIn({ PULUMI_CREDENTIAL_HELPER: "none" })).to.equal(root);
+    login({ $pulumiSecureStore: 1, data: "sealed" });
+    expectError(rootIn, "input");
+    expect(rootIn({ PULUMI_BACKEND_URL: "file:///srv/state" })).to.equal("/srv/state");
+    mkdirSync(join(root, ".pulumi/stacks/demo"), { recursive: true });
+    expect(rootIn()).to.equal(root);
+  });
+
   it("refuses other schemes by name", () => {
     for (const url of ["s3://bucket", "https://app.pulumi.com", "gs://x"]) {
       expect(() => openBackend(findBackend(project(), root, { PULUMI_BACKEND_URL: url })))

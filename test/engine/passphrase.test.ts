@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { findPassphrase, openCrypter } from "../../src/engine/passphrase";
+import { testArgon2Salt } from "../stack-secrets";
 import { expectError, expectRejection } from "../wording";
 
 // Written by the Pulumi CLI with the passphrase "correct-horse" (recordings/pulumi/basic/Pulumi.prod.yaml).
@@ -22,6 +23,20 @@ describe("openCrypter", () => {
     await expectRejection(openCrypter("correct-horse", "v2:x"), "state");
   });
 
+  it("opens an Argon2id salt with the right passphrase only, and keeps the salt", async () => {
+    const crypter = await openCrypter("correct-horse", testArgon2Salt);
+    // Written by `pulumi config set --secret` of 3.281.
+    expect(crypter.decrypt("v1:eqJNLVhRBwlArlEt:phQ1GfAzJjc5nQGg0AtJ2f4Uv6AIQA==")).to.equal("s3cr3t");
+    expect(crypter.salt).to.equal(testArgon2Salt);
+    await expectRejection(openCrypter("wrong", testArgon2Salt), "input");
+    await expectRejection(openCrypter("correct-horse", testArgon2Salt.replace("v2", "v1")), "input");
+  });
+
+  it("calls a short Argon2id salt damaged, and a newer version unsupported", async () => {
+    await expectRejection(openCrypter("correct-horse", salt.replace("v1", "v2")), "state");
+    await expectRejection(openCrypter("correct-horse", "v3:a:b"), "unsupported");
+  });
+
   it("refuses a damaged ciphertext", async () => {
     const crypter = await openCrypter("correct-horse", salt);
     for (const damaged of [ciphertext.replace("97r0", "97r1"), "v1:short:x", "plain", "v2:a:b", ""]) {
@@ -33,6 +48,7 @@ describe("openCrypter", () => {
 describe("openCrypter without a salt", () => {
   it("creates a salt that opens only with the same passphrase", async () => {
     const made = await openCrypter("new one", undefined);
+    expect(made.salt).to.match(/^v1:[\w+/]{22}==:/);
     const sealed = made.encrypt("päss ☂");
     expect((await openCrypter("new one", made.salt)).decrypt(sealed)).to.equal("päss ☂");
     await expectRejection(openCrypter("other", made.salt), "input");
