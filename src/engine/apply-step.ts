@@ -1,7 +1,6 @@
 // Applies the planned step for one resource and records the result. Source: pulumi/pulumi pkg/resource/deploy/step.go.
 
 import { randomUUID } from "node:crypto";
-import { countText } from "../core/count";
 import { mapValues } from "../core/json";
 import { unknownSentinel } from "../wire/signatures";
 import { message, type Step } from "./events";
@@ -16,11 +15,6 @@ export interface StepResult {
   readonly succeeded: boolean;
   /** The new state of the resource. It has no outputs if the step failed. */
   readonly state: ResourceState;
-}
-
-/** Formats the reasons why a resource is unhealthy, in the Pulumi CLI's format. */
-function describeReasons(reasons: readonly string[]): string {
-  return `${countText(reasons.length, "error")} occurred:\n${reasons.map((reason) => `\t* ${reason}`).join("\n")}`;
 }
 
 /** Marks an output as secret if the input of the same name is secret or `additionalSecretOutputs` lists it. */
@@ -115,7 +109,7 @@ async function applyChange(context: RunContext, step: PlannedStep): Promise<Step
   context.snapshot.finish(operation, isUpdate ? old : undefined, state);
   if (outcome.unhealthy === undefined) return { succeeded: true, state };
   const reasons = outcome.unhealthy;
-  context.emit(message("error", step.urn, describeReasons(reasons), { reasons }));
+  context.emit(message("error", step.urn, reasons.join("\n") || "the resource is unhealthy", { reasons }));
   return { succeeded: false, state: { ...state, outputs: {} } };
 }
 

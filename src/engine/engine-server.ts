@@ -41,6 +41,7 @@ const features: ReadonlyMap<string, messages.ResourceMonitorFeature> = new Map([
   ["parameterization", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_PARAMETERIZATION],
   ["resourceHooks", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_RESOURCE_HOOKS],
   ["errorHooks", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_ERROR_HOOKS],
+  ["stateMigrations", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_STATE_MIGRATIONS],
 ]);
 
 /** Unsupported methods, each with a description for the error message. */

@@ -37,6 +37,7 @@ function refuseOptions(request: RegisterResourceRequest): void {
     ["deleteBeforeReplace", request.getDeletebeforereplace()],
     ["transforms", request.getTransformsList().length > 0],
     ["hooks", request.hasHooks() && Object.values(request.getHooks()?.toObject() ?? {}).flat().length > 0],
+    ["stateMigrations", request.getStateMigrationsList().length > 0],
     ["hideDiffs", request.getHidediffsList().length > 0],
     ["a parameterized package", request.getPackageref() !== ""],
     ["envVarMappings", request.getEnvvarmappingsMap().getLength() > 0],

@@ -129,7 +129,7 @@ export class Registrations {
   private async registerWith(goal: Goal, provider: string) {
     const { urn, step } = await this.plan(goal, provider);
     if (step === undefined) return { urn, id: "", outputs: {}, succeeded: false };
-    const failed = [...referencesOf(step.new), step.new.parent].find((needed) => this.failed.has(needed));
+    const failed = this.failedDependency(step.new);
     const { state, succeeded } = failed === undefined ? await this.apply(step) : this.skip(step, failed);
     return { urn, id: state.id, outputs: goal.state.custom ? state.outputs : {}, succeeded };
   }
@@ -173,6 +173,9 @@ export class Registrations {
       // A provider needs no target. Neither does a component, unless it depends on a resource that this run does not create.
       const isImplied = isComponentOrProvider(state) && (state.custom || this.skippedDependency(state) === undefined);
       if (!isImplied && !this.context.isTarget(urn)) return { urn, ...this.planUntargeted(urn) };
+      // This step will be skipped. No provider may see its inputs, which lack the outputs of the failed resource.
+      if (this.failedDependency(state) !== undefined)
+        return { urn, step: { op: "same", urn, old: undefined, new: state, diff: noDiff } as const };
       try {
         this.requireDependencies(state);
         this.refuseCycle(state);
@@ -205,6 +208,10 @@ export class Registrations {
     throw inputError(`circular dependency: ${name} is not targeted, and still depends on this resource in the state`, {
       hint: `add --target ${name}`,
     });
+  }
+
+  private failedDependency(state: ResourceState): string | undefined {
+    return [...referencesOf(state), state.parent].find((urn) => this.failed.has(urn));
   }
 
   private skippedDependency(state: ResourceState): string | undefined {

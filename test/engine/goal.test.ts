@@ -14,6 +14,7 @@ describe("parseGoal", () => {
     { name: "deleteBeforeReplace", made: () => request().setDeletebeforereplace(true) },
     { name: "transforms", made: () => request().setTransformsList([new Callback()]) },
     { name: "a remote component", made: () => request().setRemote(true) },
+    { name: "stateMigrations", made: () => request().setStateMigrationsList([new Callback()]) },
     { name: "hideDiffs", made: () => request().setHidediffsList(["x"]) },
     { name: "a parameterized package", made: () => request().setPackageref("x") },
     { name: "pluginDownloadURL", made: () => request().setPlugindownloadurl("https://x") },

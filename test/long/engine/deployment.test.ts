@@ -105,6 +105,32 @@ describe("runDeployment", function () {
     expect(demo.resources()).to.not.have.property("a");
   });
 
+  it("sends no provider the inputs of a resource that lacks the outputs of a failed one", async () => {
+    start(`const a = new Thing("a", { failOn: "create" });
+      new Thing("needs-a", { bad: a.health });
+      new Thing("via-a", { spec: 1 }, { provider: new Demo("of-a", { region: a.health }) });`);
+    const { problems } = await demo.run("up");
+    expect(demo.takeCalls().filter((call) => /-a\b/.test(call))).to.deep.equal([]);
+    expect(problems).to.have.members([
+      "node a refused: disk full",
+      "not started: its dependency a failed",
+      "not started: its dependency a failed",
+      "not started: its dependency of-a failed",
+    ]);
+  });
+
+  it("passes a program with state migrations to the Pulumi CLI", async () => {
+    start(`new Group("g", { stateMigrations: [() => undefined] });`);
+    const error = await demo.run("preview").catch((thrown: unknown) => thrown);
+    expect(isCliOnly(error) && error.message).to.contain("uses stateMigrations");
+  });
+
+  it("sends its token to a plugin that requires one", async () => {
+    start(`new Thing("a", { spec: 1 });`);
+    const { result, problems } = await demo.run("up", { env: { ...demo.env, PULUMI_GRPC_AUTH: "require" } });
+    expect(result.succeeded, problems.join()).to.equal(true);
+  });
+
   it("still creates the dependents of a resource for which the program reports an error, and then fails", async () => {
     start(`const a = new Thing("a", { spec: 1 });
       a.id.apply(() => {
@@ -123,7 +149,7 @@ describe("runDeployment", function () {
     demo.program(`new Thing("a", { spec: 2, halfDone: true });`);
     const { result, problems } = await demo.run("up");
     expect(result.succeeded).to.equal(false);
-    expect(problems.join("\n")).to.include("2 errors occurred:\n\t* step 2 of 3 failed\n\t* node m2 was not changed");
+    expect(problems).to.include("step 2 of 3 failed\nnode m2 was not changed");
     const half = demo.resources().a;
     expect(half?.initErrors).to.deep.equal(["step 2 of 3 failed", "node m2 was not changed"]);
     expect(half?.inputs).to.deep.equal({ spec: 1 });
