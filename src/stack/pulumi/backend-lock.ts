@@ -20,7 +20,7 @@ export async function lockBackend(cli: PulumiCli): Promise<StackLock | undefined
   });
   const args = ["refresh", "--stack", cli.name, "--yes", "--skip-preview", `--target=${ownResources}`];
   const secrets = await cli.secretsEnvironment();
-  const ended = withStandIn(["quorate"], { read }, (env) =>
+  const ended = withStandIn(cli, ["quorate"], { read }, (env) =>
     cli.start([...args, "--message", "quorate: lock only"], {
       env: { ...secrets, ...env, PULUMI_RUN_PROGRAM: "false" },
     }),

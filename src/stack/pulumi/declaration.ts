@@ -71,9 +71,10 @@ export class DeclarationReader {
       urns.push(event.urn);
     });
     const operation = { kind: "preview", flags, kill: declared.stopped, timeoutMs: declarationTimeoutMs } as const;
-    const end = await withStandIn([...this.packages], methodsFor(declared), (env) =>
+    const end = await withStandIn(this.cli, [...this.packages], methodsFor(declared), (env) =>
       automate(this.cli, { ...operation, env }, (event) => translator.handle(event)),
     );
+    translator.flush();
     if (end.code === 0 || declared.stopped.aborted) return undefined;
     const known = this.cli.errorOf(end);
     if (known !== undefined) throw known;

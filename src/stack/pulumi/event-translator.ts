@@ -2,6 +2,7 @@
 
 import { stripVTControlCharacters } from "node:util";
 import type * as Automation from "@pulumi/pulumi/automation";
+import { withNextStep } from "../../core/finding-text";
 import type { JsonObject } from "../../core/json";
 import { forwardVerboseLine } from "../../core/verbose";
 import { unsealed } from "../../engine/checkpoint-resource";
@@ -47,6 +48,12 @@ function stepOf(op: StepOp, metadata: Automation.StepEventMetadata): Step {
   return { op, urn: metadata.urn, old: stateOf(metadata.old), new: stateOf(metadata.new), diff };
 }
 
+/** Checks whether a message says nothing but the reasons. Before 3.280, the CLI counts them and puts a bullet before each. */
+function isListOf(reasons: readonly string[], text: string): boolean {
+  const rest = reasons.reduce((left, reason) => left.replace(reason.trim(), ""), text);
+  return /^(\d+ errors? occurred:)?[\s*]*$/.test(rest);
+}
+
 export class EventTranslator {
   /** True once the CLI has sent its summary, which follows all steps. */
   isComplete = false;
@@ -54,19 +61,23 @@ export class EventTranslator {
   private readonly running = new Map<string, { readonly op: StepOp; readonly atMs: number }>();
   private readonly planned = new Set<string>();
   private readonly withErrors = new Set<string>();
+  /** The last error of each running step. Only the failure event that follows tells whether the error is a list of reasons. */
+  private readonly heldErrors = new Map<string, string>();
 
   constructor(private readonly emit: EventSink) {}
 
   handle(event: Automation.EngineEvent): void {
     if (event.resourcePreEvent) this.start(event.resourcePreEvent.metadata);
     if (event.resOutputsEvent) this.end("step-done", event.resOutputsEvent.metadata);
-    if (event.resOpFailedEvent) this.end("step-failed", event.resOpFailedEvent.metadata);
+    if (event.resOpFailedEvent) this.fail(event.resOpFailedEvent);
     if (event.diagnosticEvent) this.log(event.diagnosticEvent);
-    if (event.policyEvent) {
-      const { enforcementLevel, resourceUrn: urn = "", message: text } = event.policyEvent;
-      this.log({ severity: enforcementLevel === "mandatory" ? "error" : "warning", urn, message: text, color: "" });
-    }
+    if (event.policyEvent) this.violation(event.policyEvent);
     if (event.summaryEvent) this.isComplete = true;
+  }
+
+  /** Emits the errors of steps that have not ended. Call it when the CLI has exited. */
+  flush(): void {
+    for (const urn of this.heldErrors.keys()) this.release(urn);
   }
 
   /** Reports the resources that could not be planned. The CLI only logs an error for them. */
@@ -94,8 +105,32 @@ export class EventTranslator {
     else this.running.set(step.urn, { op, atMs: Date.now() });
   }
 
+  private fail({ metadata, awaited }: Automation.ResOpFailedEvent): void {
+    // The CLI logs no error for such a step.
+    if (awaited === true) {
+      const text = withNextStep("the provider is still waiting for this resource", "run `up` again later");
+      this.log({ severity: "error", urn: metadata.urn, message: text, color: "" });
+    }
+    this.end("step-failed", metadata);
+  }
+
+  private violation(event: Automation.PolicyEvent & { readonly exceptions?: readonly unknown[] }): void {
+    const { enforcementLevel, resourceUrn: urn = "", message: text, exceptions } = event;
+    // An exempted violation keeps its level, but does not stop the run.
+    if (exceptions?.length) this.log({ severity: "info", urn, message: `exempted from a policy: ${text}`, color: "" });
+    else this.log({ severity: enforcementLevel === "mandatory" ? "error" : "warning", urn, message: text, color: "" });
+  }
+
+  private release(urn: string, reasons: readonly string[] = []): void {
+    const text = this.heldErrors.get(urn);
+    if (text === undefined) return;
+    this.heldErrors.delete(urn);
+    this.emit(message("error", urn, briefProgramError(text), isListOf(reasons, text) ? { reasons } : {}));
+  }
+
   private end(kind: "step-done" | "step-failed", metadata: Automation.StepEventMetadata): void {
     const { urn, type } = metadata;
+    this.release(urn, metadata.new?.initErrors ?? []);
     const stack = type === stackType ? stateOf(metadata.new) : undefined;
     if (stack !== undefined) this.emit({ kind: "outputs", urn, old: stateOf(metadata.old), new: stack });
     const started = this.running.get(urn);
@@ -109,12 +144,14 @@ export class EventTranslator {
     const text = stripVTControlCharacters(event.message).trim();
     // Debug messages may contain secret values.
     if (String(severity) === "debug" || forwardVerboseLine(text) || /^(update|preview) failed$/.test(text)) return;
+    this.release(urn);
     if (severity === "error") {
       this.hasReportedError = true;
       this.withErrors.add(urn);
+      if (this.running.has(urn) && !ephemeral) return void this.heldErrors.set(urn, text);
     }
-    // The CLI's message for an unhealthy resource repeats the reasons that the plugin has already recorded for that resource.
-    const isRepeated = /^(Refreshed resource is in an unhealthy state|\d+ errors? occurred)/.test(text);
+    // This warning repeats the reasons that the plugin has already recorded. The refresh before an update has no event with them.
+    const isRepeated = text.startsWith("Refreshed resource is in an unhealthy state");
     const more = { ephemeral, ...(isRepeated && { reasons: [text] }) };
     const shown = severity === "error" ? briefProgramError(text) : text;
     this.emit(message(severity === "info#err" ? "info" : severity, urn, shown, more));

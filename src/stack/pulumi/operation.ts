@@ -46,6 +46,7 @@ export async function runOperation(
     sink(event);
   });
   const end = await automate(cli, { ...options, flags }, (event) => translator.handle(event));
+  translator.flush();
   const isCancelled = options.signal?.aborted === true;
   let error: string | undefined;
   if (end.code !== 0) {

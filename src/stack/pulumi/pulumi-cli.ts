@@ -53,7 +53,9 @@ export function isMissingStack({ stderr }: CliEnd): boolean {
 
 /** Returns the CLI's error message. A backend's URL in it may contain a password. */
 export function errorLine({ stderr, code }: CliEnd): string {
-  const line = /\berror: (.+)/.exec(stderr)?.[1] ?? (stderr.trim().split("\n")[0] || `exited with ${code}`);
+  // Some errors are a banner, which starts with a rule. Its first paragraph is the message.
+  const [, banner, plain] = /\berror: (?:\n=+\n((?:.+\n)+)|(.+))/.exec(stderr) ?? [];
+  const line = banner?.trim().replaceAll("\n", " ") ?? plain ?? (stderr.trim().split("\n")[0] || `exited with ${code}`);
   return `pulumi: ${line.replace(/:\/\/[^/\s]*@/g, "://").replace(/(password=)[^&\s"]*/gi, "$1[secret]")}`;
 }
 
@@ -68,6 +70,11 @@ export class PulumiCli {
   /** The stack's name for --stack. */
   get name(): string {
     return this.stack.reference ?? this.stack.name;
+  }
+
+  /** The environment that the CLI inherits. */
+  get env(): NodeJS.ProcessEnv {
+    return this.location.env;
   }
 
   /** Returns the environment for a command that decrypts secrets. */
@@ -134,6 +141,12 @@ export class PulumiCli {
   errorOf(end: CliEnd): RecoveryError | undefined {
     if (isMissingStack(end)) return missingStackError(this.stack);
     if (/incorrect passphrase/.test(end.stderr)) return wrongPassphraseError();
+    const language = /no language plugin 'pulumi-language-(yaml|java|hcl)'/.exec(end.stderr)?.[1];
+    // Pulumi downloads these on first use, unless downloads are disabled, as they are while a declaration is read.
+    if (language !== undefined)
+      return unsupportedError(`the Pulumi CLI lacks its plugin for ${language} programs`, {
+        hint: `run \`pulumi plugin install language ${language}\`, then repeat the command`,
+      });
     if (!/the stack is currently locked|\[409\] Conflict/.test(end.stderr)) return undefined;
     const holder = /created by (.+)/.exec(end.stderr)?.[1] ?? "another update";
     return lockedError(`stack ${this.stack.name} is locked by ${holder}`, { hint: cancelHint });

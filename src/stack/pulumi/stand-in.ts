@@ -8,17 +8,20 @@ import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import { unary } from "../../wire/grpc-handlers";
 import { listenOnLoopback } from "../../wire/private-listener";
+import { checkToken } from "../../wire/run-token";
+import type { PulumiCli } from "./pulumi-cli";
 
 /** A --target pattern that matches Quorate's resources, but not their children. */
 export const ownResources = "**quorate:index:*::**";
 
 /** Calls `use` with the environment in which the CLI sends its calls for `packages` to `methods`. */
 export async function withStandIn<Result>(
+  cli: PulumiCli,
   packages: readonly string[],
   methods: UntypedServiceImplementation,
   use: (env: NodeJS.ProcessEnv) => Promise<Result>,
 ): Promise<Result> {
-  const server = new Server({ "grpc.max_receive_message_length": -1 });
+  const server = new Server({ "grpc.max_receive_message_length": -1, interceptors: checkToken(cli.env) });
   server.addService(ResourceProviderService, {
     handshake: unary(async () => new wire.ProviderHandshakeResponse().setAcceptSecrets(true)),
     attach: unary(async () => new Empty()),
