@@ -1,7 +1,6 @@
 // Compares the embedded engine's behaviour with the Pulumi CLI's, and describes the differences.
 
 import { isDeepStrictEqual } from "node:util";
-import { ProviderHandshakeRequest } from "@pulumi/pulumi/proto/provider_pb";
 import { findSalt, openCheckpoint } from "../../src/engine/checkpoint";
 import { openCrypter } from "../../src/engine/passphrase";
 import { secretSignature, signatureKey } from "../../src/wire/signatures";
@@ -20,7 +19,8 @@ function normaliseIds(text: string, before: string): string {
 }
 
 function normaliseRequest(request: Json, before: string): Json {
-  const { resourcestatustoken, randomseed, ...rest } = inLockedProtocol(request);
+  // The recorded CLI offers byte strings to plugins. The embedded engine cannot store them, so it does not.
+  const { resourcestatustoken, randomseed, acceptsbytestring: _unsupported, ...rest } = request;
   const text = normaliseIds(JSON.stringify(rest), before).replace(/127\.0\.0\.1:\d+|unix:[^"]*\/engine/g, "<address>");
   return {
     ...(JSON.parse(text) as Json),
@@ -97,12 +97,6 @@ export function compareCalls(
     );
     return [...differences, ...checkPhases(own)];
   });
-}
-
-/** The recorded CLI offers byte strings to plugins. The protocol of the locked SDK is older and has no such field. */
-function inLockedProtocol(request: Json): Json {
-  const { acceptsbytestring: _newer, ...rest } = request;
-  return "getAcceptsByteString" in ProviderHandshakeRequest.prototype ? request : rest;
 }
 
 function compareSequence(
