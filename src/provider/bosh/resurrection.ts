@@ -39,6 +39,9 @@ import type { OpenDirector } from "../../runs/open/director";
 import { failureReasons, isNew, type ResourceContext, type ResourceType, resourceType } from "../resource";
 import { ResurrectionLog, resurrectionPlanEntry } from "./resurrection-record";
 
+const skippedRepairs =
+  "Pulumi skips the resources that depend on this one; to repair a deployment while this refusal stands, run `quorate up`";
+
 const configName = z
   .string()
   .min(1, "must be a name")
@@ -153,6 +156,7 @@ export function boshResurrectionResource(openDirector: OpenDirector, clock: Cloc
         // A failed resource keeps the engine from repairing the deployments that depend on it. A quorate command fails because of the
         // recorded blockers, after those repairs. The Pulumi CLI fails only if the resource does.
         const refusals = log.isOnlyOutput ? allWorded(left.blockers, context.audience).map(blockerSentence) : [];
+        if (refusals.length > 0) await context.log("info", skippedRepairs);
         return stateOf(live, [...reasons, ...refusals]);
       } catch (error) {
         const reasons = failureReasons(error);

@@ -16,6 +16,7 @@ import { InProcessProject } from "../../cli/in-process";
 import { createSimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 import { openTimeoutMs } from "../lab/lab";
+import { expectExit } from "../lab/project";
 import { InlinePulumi } from "./pulumi-cli";
 
 describe("an incident under the Pulumi CLI", function () {
@@ -148,5 +149,25 @@ describe("an incident under the Pulumi CLI", function () {
     expect(director.isResurrectionOn).to.equal(true);
     const { instances } = director.deployment(cfDeploymentName);
     expect(instances.filter(({ vm }) => vm?.isPoweredOn !== true)).to.deep.equal([]);
+  });
+
+  it("gives no all-clear while another config disables the resurrector, and leaves that config alone", async () => {
+    const director = await openDirector("zone-outage-without-singletons", {});
+    const inputs = `{ director: { ...config.requireObject("director"), clientSecret: config.requireSecret("clientSecret") }`;
+    write(
+      "index.ts",
+      `import { Config } from "@pulumi/pulumi";
+      import { BoshResurrection } from "./library";
+      const config = new Config();
+      new BoshResurrection("resurrector", ${inputs}, enabled: true, deployments: ["${cfDeploymentName}"] });`,
+    );
+    await pulumi.run(project, "up");
+    const content = `rules: [{ enabled: false, include: { deployments: [${cfDeploymentName}] } }]`;
+    director.configs.store({ type: "resurrection", name: "maintenance", content, nowMs: 0 });
+    expect(expectExit(await pulumi.start(project, "check").ended, 1)).to.contain("config 'maintenance' disables it");
+    expect(expectExit(await pulumi.start(project, "up").ended, 1))
+      .to.contain("bosh delete-config --type=resurrection --name=maintenance")
+      .and.contain("run `quorate up`");
+    expect(director.configs.latest({ type: "resurrection" })).to.have.length(1);
   });
 });

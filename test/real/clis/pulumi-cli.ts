@@ -7,7 +7,7 @@ import { expect } from "chai";
 import type { Context } from "mocha";
 import { skip } from "../../skip";
 import { buildComponent } from "../lab/binaries";
-import { expectExit, type Project } from "../lab/project";
+import { expectExit, type Project, type RunningCommand } from "../lab/project";
 
 const repository = path.resolve(__dirname, "../../..");
 
@@ -24,6 +24,9 @@ export function needPulumi(context: Context, ...plugins: readonly string[]): voi
   if (missing.length > 0) skip(context, `not on PATH: ${missing.join(", ")}`);
 }
 
+/** `check` is a preview that expects no changes. */
+type Operation = "preview" | "check" | "up";
+
 /** Runs a project's program under a Pulumi CLI that has no language host. */
 export class InlinePulumi {
   private constructor(private readonly searchPath: string) {}
@@ -37,7 +40,11 @@ export class InlinePulumi {
   }
 
   /** Runs an operation that must succeed, and returns the CLI's output. */
-  async run(project: Project, operation: "preview" | "check" | "up", env: NodeJS.ProcessEnv = {}): Promise<string> {
+  async run(project: Project, operation: Operation, env: NodeJS.ProcessEnv = {}): Promise<string> {
+    return expectExit(await this.start(project, operation, env).ended, 0);
+  }
+
+  start(project: Project, operation: Operation, env: NodeJS.ProcessEnv = {}): RunningCommand {
     const home = path.join(project.folder, "pulumi-home");
     const plugin = path.join(home, "pulumi-resource-quorate");
     fs.mkdirSync(home, { recursive: true });
@@ -47,14 +54,13 @@ export class InlinePulumi {
       path.join(repository, "dist/typescript.js"),
       path.join(__dirname, "inline-program.ts"),
     ];
-    const command = project.spawn(process.execPath, [...script, project.stack, operation], {
+    return project.spawn(process.execPath, [...script, project.stack, operation], {
       PATH: `${home}:${this.searchPath}`,
       PULUMI_HOME: home,
       PULUMI_SKIP_UPDATE_CHECK: "true",
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       ...env,
     });
-    return expectExit(await command.ended, 0);
   }
 
   /** Expects a preview with these texts, an `up` that succeeds, and then a preview without changes. */
