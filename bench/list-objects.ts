@@ -2,7 +2,6 @@
 // the peak memory. The listing benchmark bundles this program and times it.
 
 import { openSync } from "node:fs";
-import "../src/engine/late-optimizer";
 import { Appender } from "../src/etcd-data/file-bytes";
 import { openSnapshot } from "../src/etcd-data/snapshot";
 import { identifyObject, typeName } from "../src/objects/identify";

@@ -4,11 +4,10 @@
 //
 // dist/quorate.js            the CLI
 // dist/plugin.js             the Pulumi plugin
-// dist/index.js              the library that programs import
+// dist/library.js            the library that programs import, through dist/index.js
 // dist/parser-worker.js      parses large input files within a memory limit and a deadline
 // dist/typescript.js         the loader for users' programs (see src/engine)
 // dist/deferred-modules.js   lazy module loading, so that programs start faster
-// dist/late-optimizer.js     V8 settings that reduce CPU time
 // dist/private-cache.js      the cache directory
 // dist/provider/             the plugin as a directory, for Pulumi.yaml
 // dist/*.v8                  V8 code caches for the CLI and the plugin
@@ -21,6 +20,7 @@
 //   build.js --package                  also writes the library's type declarations to dist/types
 //   build.js --remember NAME [ARG...]   runs dist/NAME with these arguments and saves its V8 code cache
 
+require("./node-version.js");
 const { spawnSync } = require("node:child_process");
 const { once } = require("node:events");
 const fs = require("node:fs");
@@ -126,14 +126,16 @@ async function build(forPackage = false) {
     ...late,
   });
   // The SDK stays external: the library must share one SDK instance with the user's program.
-  const library = await compile({ index: "stacks/library.ts" }, ["@pulumi/*"]);
+  const library = await compile({ library: "stacks/library.ts" }, ["@pulumi/*"]);
   const templates = await precompileTemplates();
   // The stamp file marks dist/ as complete. Remove it while the files are being replaced.
   fs.rmSync(stamp, { force: true });
   for (const { path: file, contents: text } of [...outputFiles, ...library.outputFiles])
     write(path.relative(dist, file), text);
-  for (const name of ["deferred-modules.js", "late-optimizer.js", "private-cache.js", "typescript.js"])
+  for (const name of ["deferred-modules.js", "private-cache.js", "typescript.js"])
     write(name, fs.readFileSync(path.join(root, "src/engine", name)));
+  // The check needs a file of its own, because an old Node.js may fail to parse the library.
+  write("index.js", 'require("../bin/node-version.js");\nmodule.exports = require("./library.js");\n');
   write("templates.json", templates);
   // The package's types include the Pod type of @pulumi/kubernetes, so that package's license is listed too.
   const inputs = ["node_modules/@pulumi/kubernetes/", ...Object.keys(metafile.inputs)];

@@ -121,8 +121,7 @@ exports.run = (name) => {
  * take to run. V8 rejects a cache from another V8 version. `whenRead` receives the script before it runs.
  */
 exports.load = (file, whenRead) => {
-  // Sets V8 flags. This must come first, because V8 rejects a cache that was created with different flags.
-  require(path.join(dist, "late-optimizer.js"));
+  require(path.join(dist, "private-cache.js")).resetHeapFlag();
   const source = Module.wrap(fs.readFileSync(file, "utf8"));
   const cache = codeCacheOf(file, source, whenRead !== undefined);
   // A script created this way cannot use import(). Our code loads modules lazily with require() instead.

@@ -9,6 +9,7 @@
 // only: npm then unpacks this package, and so runs this script, before the other dependencies. Otherwise it unpacks them all at once.
 // Source: npm/pacote lib/git.js and lib/dir.js; npm/cli workspaces/arborist/lib/arborist/reify.js.
 
+require("./node-version.js");
 const { spawnSync } = require("node:child_process");
 const fs = require("node:fs");
 const path = require("node:path");

@@ -45,7 +45,6 @@ export const core: readonly CoreEntry[] = [
   { name: "the broken planners", file: "long/simulator/rehearsal/broken-planners.test.ts", runsBeside: true },
   { name: "the kubespray guards", file: "real/ansible/kubespray/guards.test.ts" },
   { name: "the installed package", file: "real/host/install.test.ts", only: /from the tarball, into a project/ },
-  { name: "the oldest supported Node.js", file: "real/clis/newest-sdk.test.ts", only: /on Node\.js 20\.19/ },
   { name: "shellcheck of the templates", file: "real/host/shellcheck.test.ts" },
   { name: "shellcheck of a recovery", file: "real/host/recover-shellcheck.test.ts" },
 ];

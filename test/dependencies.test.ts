@@ -135,6 +135,14 @@ describe("runtime dependencies", () => {
     expect(text).not.to.contain("| ? |");
   });
 
+  it("have one copy of Pulumi's SDK and of its protobuf library, and a command package of the 1.x line", () => {
+    const installed = installedPackages();
+    const copiesOf = (wanted: string) => installed.filter(({ name }) => name === wanted);
+    expect(copiesOf("@pulumi/pulumi")).to.have.length(1);
+    expect(copiesOf("google-protobuf").map(({ folder }) => folder)).to.deep.equal(["node_modules/google-protobuf"]);
+    expect(copiesOf("@pulumi/command")[0]?.version).to.match(/^1\./);
+  });
+
   it("are all in the bill of materials, which lists no development tools", () => {
     const { stdout } = spawnSync(process.execPath, [path.join(root, "bin/sbom.js")], { encoding: "utf8" });
     const bill = JSON.parse(stdout) as { readonly bomFormat: string; readonly components: readonly Package[] };

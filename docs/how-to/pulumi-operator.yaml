@@ -38,7 +38,7 @@ spec:
 
   workspaceTemplate:
     spec:
-      image: pulumi/pulumi:3.260.0-nonroot
+      image: pulumi/pulumi:3.280.0-nonroot
       envFrom:
         - secretRef: { name: quorate-state }
       env:
@@ -54,7 +54,7 @@ spec:
             - name: fetch
             # `pulumi install` fails unless the plugin's directory already exists in node_modules.
             - name: packages
-              image: pulumi/pulumi:3.260.0-nonroot
+              image: pulumi/pulumi:3.280.0-nonroot
               command: [npm, ci, --ignore-scripts]
               workingDir: /share/workspace
               securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }

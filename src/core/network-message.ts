@@ -1,4 +1,4 @@
-// Words a network error the same on every Node.js.
+// Words a network error for the operator.
 
 import { oneLine } from "./printable";
 

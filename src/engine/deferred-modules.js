@@ -9,8 +9,8 @@ const { readFileSync } = require("node:fs");
 const Module = require("node:module");
 const { isMainThread } = require("node:worker_threads");
 
-/** The version in the lockfile, and the versions that test/real/clis/newest-sdk.test.ts installs. */
-const testedSdkVersions = ["3.248.0", "3.280.0"];
+/** The versions whose private files have been checked. The version in the lockfile must be one of them. */
+const testedSdkVersions = ["3.280.0"];
 module.exports = { testedSdkVersions };
 
 /**
@@ -19,7 +19,7 @@ module.exports = { testedSdkVersions };
  */
 const deferred = [
   // Defer the SDK's shim rather than "typescript" itself. The shim falls back to the SDK's own compiler if the project has none.
-  { by: "@pulumi/pulumi", requests: ["../../typescript-shim", "semver", "js-yaml", "@npmcli/arborist", "fdir"] },
+  { by: "@pulumi/pulumi", requests: ["../../typescript-shim", "semver", "js-yaml"] },
   { by: "@pulumi/pulumi", requests: ["normalize-package-data"], isFunction: true },
   { by: "@pulumi/pulumi", file: "index.js", requests: ["./automation"] },
   {

@@ -33,9 +33,17 @@ function bytecodeOf(file, source) {
   return { data: bytecode.read(key), save: (script) => bytecode.write(key, script.createCachedData()) };
 }
 
-/** Turns on Node's own bytecode cache for modules, which exists from Node.js 22.8. Its default directory would be in the shared /tmp. */
+/**
+ * Lets a process that was started with a smaller young generation use the same bytecode as any other. V8 rejects bytecode that was
+ * created with different flags, and it has already sized the heap.
+ */
+function resetHeapFlag() {
+  v8.setFlagsFromString("--max-semi-space-size=0");
+}
+
+/** Turns on Node's own bytecode cache for modules. Its default directory would be in the shared /tmp. */
 function enableCompileCache() {
-  if (Module.enableCompileCache === undefined) return;
+  resetHeapFlag();
   const directory = attempt(() => createCacheDirectory("modules"));
   if (directory === undefined) return;
   attempt(() => prune(directory));
@@ -138,4 +146,4 @@ function prune(directory) {
   }
 }
 
-module.exports = { attempt, bytecodeOf, digest, enableCompileCache, openCache };
+module.exports = { attempt, bytecodeOf, digest, enableCompileCache, openCache, resetHeapFlag };

@@ -1,48 +1,12 @@
 // Runs the user's Pulumi program in the same way as Pulumi's Node.js language host.
 // Source: pulumi/pulumi sdk/nodejs/cmd/pulumi-language-nodejs/main.go (execNodejs).
 
-import { existsSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { inputError } from "../core/errors";
 import { type ChildOptions, deferredModulesHook, locateInSdk, startNode, typescriptHook } from "./child-process";
-import { cliOnlyError } from "./errors";
 import { organization, type RunContext } from "./run-context";
 
 /** Exit code of a program that has already logged its error. */
 export const exitAfterLogging = 32;
-
-/** Returns the module type of the package that contains a directory. Source: nodejs.org/api/packages.html#type. */
-function moduleTypeOf(directory: string): unknown {
-  for (let current = directory; ; current = dirname(current)) {
-    const file = join(current, "package.json");
-    if (existsSync(file)) return typeIn(file);
-    if (dirname(current) === current) return undefined;
-  }
-}
-
-function typeIn(file: string): unknown {
-  try {
-    return (Object(JSON.parse(readFileSync(file, "utf8"))) as { readonly type?: unknown }).type;
-  } catch (cause) {
-    throw inputError(`${file} is not valid JSON`, { cause, hint: "fix the syntax of that file" });
-  }
-}
-
-/**
- * Rejects a TypeScript program that uses ES modules, because they bypass the `require` hook that compiles TypeScript. Node.js 22.18 and
- * later run TypeScript natively, so the program is accepted there.
- */
-function refuseTypeScriptModules(directory: string, entryPoint: string): void {
-  const main = join(directory, entryPoint);
-  const isTypeScript = main.endsWith(".ts") || existsSync(join(main, "index.ts"));
-  const runsTypeScript = Boolean(Reflect.get(process.features, "typescript"));
-  if (!isTypeScript || runsTypeScript || moduleTypeOf(directory) !== "module") return;
-  throw cliOnlyError(
-    `the program in ${directory} uses TypeScript with ES modules ("type": "module" in package.json), which needs Node.js 22.18 or later, or a package.json without "type"`,
-    { hint: 'remove "type" from package.json, or upgrade Node.js' },
-  );
-}
 
 /** Serializes the config with <namespace>:config:<name> keys. Old SDKs require that form, and new SDKs accept it. */
 function renderConfig(values: Readonly<Record<string, string>>): string {
@@ -60,7 +24,6 @@ export function startProgram(
   onLine: ChildOptions["onLine"],
 ) {
   const { project, config } = context;
-  refuseTypeScriptModules(project.programDirectory, project.entryPoint);
   const options = {
     monitor: engineAddress,
     engine: engineAddress,

@@ -4,7 +4,6 @@
 // Compiled code is cached in `${XDG_CACHE_HOME:-~/.cache}/quorate/typescript`, keyed by a hash of all compiler inputs. If that
 // directory is not private or cannot be created, every file is compiled in memory on each start.
 
-require("./late-optimizer.js");
 const fs = require("node:fs");
 const Module = require("node:module");
 const path = require("node:path");
@@ -27,9 +26,9 @@ sourceMapSupport.install({
   environment: "node",
   handleUncaughtExceptions: false,
   retrieveSourceMap: (file) => {
-    // The SDK captures a stack trace for every resource. Skip the source maps of packages and of quorate's bundle (index.js), because
+    // The SDK captures a stack trace for every resource. Skip the source maps of packages and of quorate's bundle (library.js), because
     // they are very slow to read.
-    if (/[\\/]node_modules[\\/]/.test(file) || file === path.join(__dirname, "index.js"))
+    if (/[\\/]node_modules[\\/]/.test(file) || file === path.join(__dirname, "library.js"))
       return { url: file, map: noMap };
     const [, map] =
       /\n\/\/# sourceMappingURL=data:application\/json;base64,(\S+)\s*$/.exec(compiled.get(file) ?? "") ?? [];
@@ -64,7 +63,6 @@ function transform(file, source) {
       loader: "ts",
       format: "cjs",
       platform: "node",
-      // The oldest supported Node.js version.
       target: "node26",
       // Keep import() intact, because it is the only way to load an ES module from here.
       supported: { "dynamic-import": true },

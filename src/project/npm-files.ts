@@ -6,6 +6,7 @@ import * as path from "node:path";
 import { replaceFile } from "../core/durable-file";
 import { inputError } from "../core/errors";
 import { isEqualJson, isJsonObject, type JsonObject, objectAt, parsedJson, textAt } from "../core/json";
+import { packageRoot } from "../core/package-root";
 import { readUserText } from "../core/user-file";
 import { isInstalled, pluginDirectory } from "./links";
 
@@ -51,7 +52,9 @@ export function useLinkedPackage(folder: string): readonly string[] {
     else if (!existing.includes(linkCommand)) scripts[event] = `(${relinkScript}) && ${existing}`;
   }
   const identity = Object.keys(before).length === 0 ? { name: projectName(folder), private: true } : {};
-  const manifest: JsonObject = { ...identity, ...withoutQuorate(before), scripts };
+  // No dependency tells npm or a version manager which Node.js the project needs.
+  const engines = before.engines ?? objectAt(readPackage(packageRoot), "engines");
+  const manifest: JsonObject = { ...identity, ...withoutQuorate(before), engines, scripts };
   const lockFile = path.join(folder, "package-lock.json");
   const lock = lockFor(manifest, readJson(lockFile), projectName(folder));
   // Write package.json last. If this function is interrupted, package.json still lists the dependency, so the next command retries.
@@ -125,13 +128,13 @@ function withoutQuorate(manifest: JsonObject): JsonObject {
 /** Returns the new lock file. Returns undefined if the project has other dependencies and no lock file, as only npm can resolve them. */
 function lockFor(manifest: JsonObject, lock: JsonObject | undefined, fallbackName: string): JsonObject | undefined {
   if (Object.keys(dependenciesOf(manifest)).length === 0 && manifest.workspaces === undefined) {
-    const { name, version } = manifest;
+    const { name, version, engines } = manifest;
     const identity = { name: name ?? fallbackName, ...(version === undefined ? {} : { version }) };
     return {
       ...identity,
       lockfileVersion: 3,
       requires: true,
-      packages: { "": { ...identity, hasInstallScript: true } },
+      packages: { "": { ...identity, hasInstallScript: true, ...(engines === undefined ? {} : { engines }) } },
     };
   }
   if (lock === undefined) return undefined;

@@ -67,7 +67,8 @@ describe("a project from init", () => {
 
   it("has a lock file, no dependency, and no path of this machine in its files", () => {
     const { files } = writeProject(folder);
-    expect(readJson("package.json")).to.have.all.keys("name", "private", "scripts");
+    expect(readJson("package.json")).to.have.all.keys("name", "private", "engines", "scripts");
+    expect(readJson("package.json").engines).to.deep.equal({ node: ">=26" });
     expect(readJson("package-lock.json").packages).to.have.all.keys("");
     for (const file of files)
       expect(fs.readFileSync(file, "utf8")).not.to.contain(base).and.not.to.contain(packageRoot);

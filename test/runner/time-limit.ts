@@ -11,9 +11,7 @@ export function minutesLeft(): number {
   return until === undefined ? Infinity : Math.max(0, (Date.parse(until) - Date.now()) / 60_000);
 }
 
-/** Returns a signal that also aborts after this time. Node.js 20 may collect an `AbortSignal.timeout` that is only part of another. */
+/** Returns a signal that also aborts after this time. */
 export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
-  const limit = new AbortController();
-  setTimeout(() => limit.abort(), ms).unref();
-  return AbortSignal.any([signal, limit.signal]);
+  return AbortSignal.any([signal, AbortSignal.timeout(Math.ceil(ms))]);
 }

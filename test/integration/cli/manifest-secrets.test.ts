@@ -46,7 +46,7 @@ describe("credentials in manifests", function () {
       .readdirSync(at(folder), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map(({ parentPath, name }) => path.join(parentPath, name))
-      // Newer Node.js versions follow a project's link to Quorate's own code.
+      // The listing follows a project's link to Quorate's own code.
       .filter((file) => fs.realpathSync(file).startsWith(fs.realpathSync(at(folder))))
       .filter((file) => fs.readFileSync(file, "utf8").includes("canary"))
       .map((file) => path.relative(at(folder), file));

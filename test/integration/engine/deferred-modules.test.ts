@@ -21,7 +21,7 @@ const start = `
   const pulumi = require("@pulumi/pulumi");
   const tracing = require("@pulumi/pulumi/cmd/run/tracing");
   const { z } = require("zod");
-  const loaded = () => ["typescript", "semver", "js-yaml", "normalize-package-data", "@npmcli/arborist",
+  const loaded = () => ["typescript", "semver", "js-yaml", "normalize-package-data",
     "@opentelemetry/sdk-trace-node", "zod/v4/locales/de.cjs", "execa"]
     .filter((name) => Object.keys(require.cache).some((file) => file.includes("/node_modules/" + name + (name.endsWith(".cjs") ? "" : "/"))));`;
 
@@ -112,7 +112,7 @@ describe("lazily loaded modules", () => {
     };
     try {
       const sdks = [
-        writeSdk("tested", '{"version":"3.248.0"}'),
+        writeSdk("tested", '{"version":"3.280.0"}'),
         writeSdk("newer", '{"version":"3.999.0"}'),
         writeSdk("unknown", "{}"),
       ];

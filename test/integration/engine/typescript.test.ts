@@ -49,8 +49,7 @@ describe("TypeScript programs", function () {
     expect(run(hello).stdout).to.equal("from the cache\n");
   });
 
-  it("keep Node's compile cache in a private directory, and have none without one", function () {
-    if (!("enableCompileCache" in require("node:module"))) skip(this, "this Node.js has no compile cache");
+  it("keep Node's compile cache in a private directory, and have none without one", () => {
     const program = 'console.log(String(require("node:module").getCompileCacheDir()));';
     const modules = path.join(fs.realpathSync(cache), "quorate", "modules");
     expect(run(program).stdout).to.contain(modules);

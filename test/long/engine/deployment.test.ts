@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { isCliOnly } from "../../../src/engine/errors";
 import { DemoProject } from "../../engine/fixture/demo-project";
-import { skip } from "../../skip";
 import { expectWording } from "../../wording";
 
 describe("runDeployment", function () {
@@ -324,17 +323,6 @@ describe("runDeployment", function () {
     expect(error).to.satisfy(isCliOnly);
     expect(error.message).to.include(demo.pluginProgram());
     expectWording(error.message);
-  });
-
-  it("rejects a TypeScript program with ES modules if Node.js cannot run it", async function () {
-    if (process.features.typescript) skip(this, "this Node.js version can run TypeScript");
-    start(`new Thing("a", { spec: 1 });`);
-    writeFileSync(join(demo.root, "package.json"), '{"name":"demo","private":true,"type":"module"}');
-    const refusal = await demo.run("preview").then(
-      () => "it ran",
-      (error: Error) => error.message,
-    );
-    expect(refusal).to.include('"type": "module"').and.include("Node.js 22.18");
   });
 
   it("reports why a plugin failed to start", async () => {

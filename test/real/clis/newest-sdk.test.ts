@@ -1,4 +1,4 @@
-// The packed package, installed with `--engine-strict` on the oldest and the newest supported Node.js.
+// The packed package, installed with `--engine-strict` next to the newest Pulumi SDK, which may be newer than the locked one.
 
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -8,17 +8,6 @@ import { expect } from "chai";
 import { skip } from "../../skip";
 
 const repository = path.resolve(__dirname, "../../..");
-const locked = require("@pulumi/pulumi/package.json").version;
-const cache = path.join(process.env.XDG_CACHE_HOME ?? path.join(os.homedir(), ".cache"), "quorate");
-
-/** Returns the directory of a Node.js binary of this version: the running one, or conda-forge's if micromamba can install it. */
-function findNode(version: string): string | undefined {
-  if (process.versions.node.startsWith(`${version}.`)) return path.dirname(process.execPath);
-  const prefix = path.join(cache, `node-${version}`);
-  const isInstalled = () => fs.existsSync(path.join(prefix, "bin/node"));
-  if (!isInstalled()) spawnSync("micromamba", ["create", "-y", "-p", prefix, "-c", "conda-forge", `nodejs=${version}`]);
-  return isInstalled() ? path.join(prefix, "bin") : undefined;
-}
 
 function run(cwd: string, env: NodeJS.ProcessEnv, program: string, ...args: readonly string[]): string {
   const { status, stdout, stderr } = spawnSync(program, args, { cwd, env, encoding: "utf8" });
@@ -57,12 +46,10 @@ describe("the installed package", function () {
     if (folder !== "") fs.rmSync(folder, { recursive: true, force: true });
   });
 
-  /** Installs the package, runs a program and the demo with it, and returns the version of the SDK that npm chose. */
-  function installAndRun(nodeFolder: string, ...packages: readonly string[]): string {
+  it("runs a program and the demo with the newest SDK", () => {
     const project = fs.mkdtempSync(path.join(folder, "project-"));
     const env = {
       ...process.env,
-      PATH: `${nodeFolder}${path.delimiter}${process.env.PATH}`,
       PULUMI_BACKEND_URL: `file://${project}`,
       PULUMI_CONFIG_PASSPHRASE: "correct-horse",
       XDG_STATE_HOME: path.join(project, "history"),
@@ -71,36 +58,16 @@ describe("the installed package", function () {
     fs.writeFileSync(path.join(project, "package.json"), '{"name":"site","private":true}');
     fs.writeFileSync(path.join(project, "Pulumi.yaml"), "name: site\nruntime: nodejs\nmain: index.ts\n");
     fs.writeFileSync(path.join(project, "index.ts"), program);
-    run(project, env, "npm", "install", "--engine-strict", "--ignore-scripts", "--no-audit", tarball, ...packages);
+    run(project, env, "npm", "install", "--engine-strict", "--ignore-scripts", "--no-audit", tarball);
     const { version } = JSON.parse(
       fs.readFileSync(path.join(project, "node_modules/@pulumi/pulumi/package.json"), "utf8"),
     );
+    expect(version).to.equal(newest);
     quorate("stack", "init", "prod");
     quorate("up", "--yes", "--skip-preview");
     const outputs = JSON.parse(quorate("stack", "output", "--json"));
     expect(outputs).to.deep.equal({ said: "passed", serialized: true, isDeferred: tested.includes(version) });
     quorate("preview", "--expect-no-changes");
     quorate("demo");
-    return version;
-  }
-
-  function nodeOrSkip(context: Mocha.Context, version: string): string {
-    return findNode(version) ?? skip(context, `this is not Node.js ${version}, and micromamba could not install it`);
-  }
-
-  it("runs on Node.js 20.19 with the SDK of the lock file", function () {
-    expect(installAndRun(nodeOrSkip(this, "20.19"))).to.equal(locked);
-  });
-
-  it("runs on Node.js 26 with the newest SDK, and with every other version whose imports are deferred", function () {
-    const node = nodeOrSkip(this, "26");
-    expect(installAndRun(node)).to.equal(newest);
-    for (const version of tested.filter((other) => other !== newest && other !== locked))
-      expect(installAndRun(node, `@pulumi/pulumi@${version}`)).to.equal(version);
-  });
-
-  it("runs on Node.js 26 with an SDK that is loaded unchanged", function () {
-    expect(tested).to.not.include("3.270.0");
-    expect(installAndRun(nodeOrSkip(this, "26"), "@pulumi/pulumi@3.270.0")).to.equal("3.270.0");
   });
 });

@@ -6,6 +6,3 @@ export { fromTokenFile } from "@aws-sdk/credential-provider-web-identity";
 export { doesIdentityRequireRefresh, isIdentityExpired, memoizeIdentityProvider } from "@smithy/core";
 export { parseKnownFiles } from "@smithy/core/config";
 export { fromInstanceMetadata } from "@smithy/credential-provider-imds";
-
-// The SDK would warn that its future versions need a newer Node.js. This version is compiled in, so the warning does not concern the user.
-process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= "true";
