@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Duplex } from "node:stream";
 import { unsupportedError } from "../../../core/errors";
+import { nodeLibraries } from "../../../core/node-libraries";
 import { oneLine } from "../../../core/printable";
 import type { ScratchPrograms } from "./programs";
 
@@ -55,7 +56,7 @@ export async function openSandbox(
   const asUser = process.getuid?.() === 0 ? [] : ["--user", "--map-root-user"];
   const init = [process.execPath, "-e", initScript, ip, ...ports.map(String)];
   // ETCD_* variables and proxy settings of the operator's shell must not reach the programs.
-  const env = { HOME: directory, TMPDIR: directory, ETCDCTL_API: "3" };
+  const env = { ...nodeLibraries(), HOME: directory, TMPDIR: directory, ETCDCTL_API: "3" };
   const child = spawn(unshare, [...asUser, "--net", "--pid", "--fork", ...init], { cwd: directory, env });
   let errors = "";
   child.stderr.on("data", (chunk) => (errors = `${errors}${chunk}`.slice(0, 500)));

@@ -8,6 +8,7 @@ import { findAccount } from "../../../core/account";
 import { countText } from "../../../core/count";
 import { replaceFile } from "../../../core/durable-file";
 import { inputError } from "../../../core/errors";
+import { nodeLibraries } from "../../../core/node-libraries";
 import { packageRoot } from "../../../core/package-root";
 import { absoluteBackendUrl } from "../../../engine/file-backend";
 import { type FoundStack, findStack, usesPassphrase } from "../../../engine/stack";
@@ -60,7 +61,7 @@ function scheduleOf(context: CommandContext, options: ScheduleOptions): Schedule
 }
 
 function environmentOf({ cwd, env }: CommandContext, stack: FoundStack): Record<string, string> {
-  const environment: Record<string, string> = {};
+  const environment: Record<string, string> = { ...nodeLibraries() };
   const url = absoluteBackendUrl(stack.project, stack.backend, env);
   // Every user can read a unit.
   const hasCredentials = stack.backend.isRemote === true && /@|[?&]\w*(password|secret|token|sig)\w*=/i.test(url);
