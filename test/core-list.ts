@@ -1,4 +1,4 @@
-// The core: the tests beyond `npm test` that CI runs on every commit. Add the main case of each new feature.
+// The core: the tests beyond the fast and integration tiers that CI runs on every commit. Add the main case of each new feature.
 
 export interface CoreEntry {
   readonly name: string;

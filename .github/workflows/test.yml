@@ -1,4 +1,4 @@
-# Runs the README's two commands. The tests on real parts need root, and run with .ci/run.
+# Runs the README's two commands, and the integration tier. The tests on real parts need root, and run with .ci/run.
 name: test
 
 on: [push, pull_request]
@@ -19,3 +19,4 @@ jobs:
           node-version: 26
       - run: npm ci && npm run demo
       - run: npm ci && npm test
+      - run: npm run test:integration

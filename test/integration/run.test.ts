@@ -36,12 +36,14 @@ describe("the test runner", function () {
       "test/skip.ts",
       "test/runner/reporter.ts",
       "test/runner/stopwatch.ts",
+      "test/runner/process-limit.ts",
       "test/runner/shared-keys.js",
       "test/durations.json",
     ];
     for (const name of [...reachedFrom("test/run.ts"), ...loaded]) fs.cpSync(path.join(root, name), at(name));
     for (const name of ["src", "node_modules"]) fs.symlinkSync(path.join(root, name), at(name));
-    write(".mocharc.json", '{ "timeout": 0, "require": ["./src/engine/typescript.js", "./test/runner/stopwatch.ts"] }');
+    const hooks = ["./src/engine/typescript.js", "./test/runner/stopwatch.ts", "./test/runner/process-limit.ts"];
+    write(".mocharc.json", JSON.stringify({ timeout: 0, require: hooks }));
     write("bin/build.js", "");
     write("test/core-list.ts", 'export const core = [{ name: "the main job", file: "real/lab/a.test.ts" }];');
     for (const name of "ab") write(`test/real/lab/${name}.test.ts`, testFile(name));
@@ -84,6 +86,20 @@ describe("the test runner", function () {
     write("test/empty.test.ts", "");
     write("test/full.test.ts", testFile("c"));
     expect(run("fast").output).to.contain("FAILED empty.test.ts: no tests found\n1 passed, 1 failed");
+  });
+
+  it("fails a file of the fast tier that starts too many processes, and says where it belongs", () => {
+    const starting = (count: number) => `import { execFileSync, spawn } from "node:child_process";
+      it("starts processes", (done) => {
+        for (let started = 1; started < ${count}; started += 1) execFileSync("true");
+        spawn("true").on("close", () => done());
+      });`;
+    for (const name of ["limit/many", "integration/limit/many", "smoke/many"])
+      write(`test/${name}.test.ts`, starting(6));
+    write("test/limit/few.test.ts", starting(5));
+    const { output, last } = run("fast integration test/limit test/integration test/smoke");
+    expect(output).to.match(/^FAILED limit\/many.test.ts: .* move it to test\/integration\/limit\/many.test.ts$/m);
+    expect(last).to.equal("4 passed, 1 failed, 0 skipped");
   });
 
   it("refuses a path that matches no test", () => {
