@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { core } from "./core-list";
 import { filesFor } from "./runner/changes";
 import { saveDurations, secondsOf } from "./runner/durations";
-import { changedFiles, currentCommit, recentChanges, workTreeName } from "./runner/git";
+import { changedFiles, currentCommit, recentChanges, recentCommits, workTreeName } from "./runner/git";
 import { print, runMain, UsageError } from "./runner/main";
 import { type FileResult, ResultStore } from "./runner/result-store";
 import { hasFailure } from "./runner/results";
@@ -17,11 +17,10 @@ import { runCoreEntry, runFiles, stoppedAtLimit } from "./runner/run-files";
 import { cacheHome } from "./runner/run-mocha";
 import { inBatches, withinLimit } from "./runner/schedule";
 import { summarize } from "./runner/summary";
-import { minutesLeft, setTimeLimit, withTimeout } from "./runner/time-limit";
+import { minutesLeft, parseLimitMs, setTimeLimit, withTimeout } from "./runner/time-limit";
 import { allFiles, filesOf, isAlwaysRun, specOf, tierOf, tiers } from "./tiers";
 
 const root = resolve(__dirname, "..");
-const recentCommits = 30;
 
 const usage = `usage: test/run.ts (all | core | ${tiers.map(({ name }) => name).join(" | ")})... [test/PATH...] [OPTION...]
        test/run.ts --changed [BASE]
@@ -51,9 +50,11 @@ function parse(args: readonly string[]) {
     allowPositionals: true,
     options: { ...flags, within: { type: "string" } },
   });
-  if (values.within !== undefined && !/^\d{1,4}(\.\d+)?$/.test(values.within))
-    throw new UsageError(`invalid --within '${values.within}': must be a number of minutes`);
-  return { ...values, words: positionals.map((word) => word.replace(/^\.\//, "")) };
+  return {
+    ...values,
+    limitMs: parseLimitMs(values.within),
+    words: positionals.map((word) => word.replace(/^\.\//, "")),
+  };
 }
 
 type Options = ReturnType<typeof parse>;
@@ -94,11 +95,10 @@ function remaining({ entries, files }: ReturnType<typeof select>, results: reado
 /** The fast and integration tiers have fixed seeds. The other tiers vary with the commit. */
 const varyingSeed = process.env.QUORATE_TEST_SEED ?? currentCommit(root) ?? "no commit";
 
-function schedule(files: readonly string[], { within }: Options, stopped: AbortSignal) {
-  if (within === undefined) return { batches: inBatches(files), signal: stopped };
-  const limitMs = Math.round(Number(within) * 60_000);
+function schedule(files: readonly string[], { limitMs }: Options, stopped: AbortSignal) {
+  if (limitMs === undefined) return { batches: inBatches(files), signal: stopped };
   setTimeLimit(Date.now() + limitMs);
-  const affected = recentChanges(root, recentCommits).map(filesFor);
+  const affected = recentChanges(root).map(filesFor);
   return {
     batches: withinLimit({ files, affected, seed: varyingSeed, secondsLeft: () => minutesLeft() * 60, secondsOf }),
     signal: withTimeout(stopped, limitMs),

@@ -2,8 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { core } from "../core-list";
 import { runMocha } from "../runner/run-mocha";
-import { allFiles, specOf } from "../tiers";
+import { allFiles, isAlwaysRun, specOf } from "../tiers";
 
 const root = resolve(__dirname, "../..");
 
@@ -12,6 +13,11 @@ export interface Claim {
   /** Relative to test/. */
   readonly file: string;
   readonly title: string;
+}
+
+/** Whether CI runs the claiming test on every commit. */
+export function runsInCi({ file, title }: Claim): boolean {
+  return isAlwaysRun(file) || core.some((entry) => entry.file === file && (entry.only?.test(title) ?? true));
 }
 
 /** Returns a pattern for the titles of the tests that claim one of these guards. */

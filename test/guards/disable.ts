@@ -12,8 +12,12 @@ export function disableGuard(guard: Guard, text: string): string {
 
 const stop = new RegExp(`${commandStart}(?:${refusingFunctions}|quorate_result|exit|return|continue)(?=[ ;]|$)`, "m");
 
+/** Returns the line that starts at the offset, with its continuation lines. */
+export const templateCommand = (text: string, offset: number): string =>
+  /^(?:.*\\\n)*.*/.exec(text.slice(offset))?.[0] ?? "";
+
 function inTemplate(text: string, offset: number): string | undefined {
-  const [line = ""] = /^(?:.*\\\n)*.*/.exec(text.slice(offset)) ?? [];
+  const line = templateCommand(text, offset);
   const replaceWith = (other: string) => text.slice(0, offset) + other + text.slice(offset + line.length);
   const [, taskIndent] = /^( *)- name: /.exec(line) ?? [];
   if (taskIndent !== undefined) return replaceWith(`${line}\n${taskIndent}  ignore_errors: true`);
@@ -23,12 +27,16 @@ function inTemplate(text: string, offset: number): string | undefined {
   return isWholeCommand ? replaceWith(`${line} || :`) : undefined;
 }
 
-function inTypeScript(text: string, offset: number): string | undefined {
-  const source = ts.createSourceFile("guarded.ts", text, ts.ScriptTarget.Latest, true);
+/** Returns the first TypeScript node that starts at or after the offset. */
+export function nodeBelow(text: string, offset: number): ts.Node | undefined {
   const firstAfter = (node: ts.Node): ts.Node | undefined =>
     ts.forEachChild(node, (child) => (child.getStart() >= offset ? child : firstAfter(child)));
+  return firstAfter(ts.createSourceFile("guarded.ts", text, ts.ScriptTarget.Latest, true));
+}
+
+function inTypeScript(text: string, offset: number): string | undefined {
   const replace = (node: ts.Node, other: string) => text.slice(0, node.getStart()) + other + text.slice(node.end);
-  const node = firstAfter(source);
+  const node = nodeBelow(text, offset);
   if (node === undefined) return undefined;
   if (ts.isIfStatement(node)) return replace(node.expression, "false");
   if (ts.isThrowStatement(node) || ts.isExpressionStatement(node)) return replace(node, ";");

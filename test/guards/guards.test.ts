@@ -1,7 +1,5 @@
 import { expect } from "chai";
-import { core } from "../core-list";
-import { isAlwaysRun } from "../tiers";
-import { findClaims } from "./claims";
+import { findClaims, runsInCi } from "./claims";
 import { disableGuard } from "./disable";
 import { findGuards, readGuardedFiles, unmarkedRefusals } from "./markers";
 
@@ -17,10 +15,7 @@ describe("the guards", function () {
 
   it("are each claimed by a test that CI runs on every commit", async () => {
     const claims = await findClaims();
-    const alwaysRun = claims.filter(
-      ({ file, title }) =>
-        isAlwaysRun(file) || core.some((entry) => entry.file === file && (entry.only?.test(title) ?? true)),
-    );
+    const alwaysRun = claims.filter(runsInCi);
     expect({
       unclaimed: names.filter((name) => !alwaysRun.some(({ guard }) => guard === name)),
       unmarked: claims.filter(({ guard }) => !names.includes(guard)),

@@ -30,12 +30,46 @@ export function changedFiles(root: string, base = "HEAD"): readonly string[] {
   ].sort();
 }
 
-/** Returns the changed files of each of the latest commits, newest first. */
-export function recentChanges(root: string, commits: number): readonly (readonly string[])[] {
-  if (currentCommit(root) === undefined) return [];
-  return git(root, "log", "-z", "--format=%H", `-${commits}`).map((commit) =>
+/** How many commits count as recent. */
+export const recentCommits = 30;
+
+/** Returns the latest commits, newest first. A shallow clone may have fewer. */
+function latestCommits(root: string, commits: number): readonly string[] {
+  return currentCommit(root) === undefined ? [] : git(root, "log", "-z", "--format=%H", `-${commits}`);
+}
+
+/** Returns the changed files of each recent commit, newest first. */
+export function recentChanges(root: string): readonly (readonly string[])[] {
+  return latestCommits(root, recentCommits).map((commit) =>
     git(root, "diff-tree", "-r", "--no-commit-id", "--name-only", "-z", commit),
   );
+}
+
+/** Line numbers, from 1. Deleted lines lie between two others: 3.5 is between lines 3 and 4. */
+export interface LineRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+/**
+ * Returns the lines of each file that differ from HEAD, then those that differ from the commit before it, and so on for the recent
+ * commits. The line numbers are those of the work tree. A file that was only renamed has no changed lines.
+ */
+export function recentlyChangedLines(root: string): readonly ReadonlyMap<string, readonly LineRange[]>[] {
+  const options = ["--unified=0", "--find-renames=30%", "-l0", "--no-prefix", "--no-color", "--no-ext-diff"];
+  return latestCommits(root, recentCommits + 1).map((base) => {
+    const [, ...files] = git(root, "diff", ...options, base, "--")
+      .join("")
+      .split(/^diff --git /m);
+    return new Map(files.map((diff) => [/^\+\+\+ (.*)$/m.exec(diff)?.[1] ?? "", rangesOf(diff)]));
+  });
+}
+
+function rangesOf(diff: string): readonly LineRange[] {
+  return [...diff.matchAll(/^@@ \S+ \+(\d+)(?:,(\d+))? @@/gm)].map(([, start, count = "1"]) => {
+    const first = Number(start);
+    return count === "0" ? { first: first + 0.5, last: first + 0.5 } : { first, last: first + Number(count) - 1 };
+  });
 }
 
 /** Names the commit, with a hash of the uncommitted changes if there are any. */

@@ -1,5 +1,15 @@
 // Passes the time limit of a run (`--within`) to the test processes, so that they start no long build near its end.
 
+import { UsageError } from "./main";
+
+/** Parses the value of `--within`, which is in minutes. */
+export function parseLimitMs(within: string | undefined): number | undefined {
+  if (within === undefined) return undefined;
+  if (!/^\d{1,4}(\.\d+)?$/.test(within))
+    throw new UsageError(`invalid --within '${within}': must be a number of minutes`);
+  return Math.round(Number(within) * 60_000);
+}
+
 /** Sets the time limit for this process and the processes that it starts. */
 export function setTimeLimit(untilMs: number): void {
   process.env.QUORATE_TEST_UNTIL = new Date(untilMs).toISOString();

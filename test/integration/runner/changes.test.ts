@@ -1,10 +1,10 @@
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { changeRules, fastTierOnly, filesFor, renderChangeRules } from "../../runner/changes";
-import { changedFiles } from "../../runner/git";
+import { changedFiles, recentlyChangedLines } from "../../runner/git";
 import { skip } from "../../skip";
 import { allFiles, filesOf, tierOf } from "../../tiers";
 
@@ -81,6 +81,18 @@ describe("the tests to run for a change", () => {
     } finally {
       fs.rmSync(folder, { recursive: true });
     }
+  });
+
+  it("know the lines that each recent commit has changed, and take a rename for no change", () => {
+    using folder = fs.mkdtempDisposableSync(path.join(os.tmpdir(), "changes-"));
+    const commit = "git add -A; git -c user.name=a -c user.email=a@b -c commit.gpgsign=false commit -qm a";
+    const edits = ["git init -q; seq 9 >old", "seq 9 | sed '2s/.*/two/; 5d' >old", "mv old moved"];
+    execFileSync("sh", ["-ec", edits.map((edit) => `${edit}; ${commit}`).join("\n")], { cwd: folder.path });
+    const edited = [
+      { first: 2, last: 2 },
+      { first: 4.5, last: 4.5 },
+    ];
+    expect(recentlyChangedLines(folder.path).map((lines) => lines.get("moved") ?? [])).to.deep.equal([[], [], edited]);
   });
 
   it("include no real tests for a documentation change", () => {
