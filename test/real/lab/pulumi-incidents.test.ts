@@ -36,11 +36,11 @@ describe("an incident on real hosts under the Pulumi CLI", function () {
       sed -i 's/- kube-scheduler$/- kube-schedulerrrr/' ${manifests}/kube-scheduler.yaml
       sed -i -e 's#${flag}.conf#${flag}-XXXX.conf#' -e 's#path: /etc/kubernetes/pki$#path: /etc/kubernetes/WRONG-PKI-DIRECTORY#' \\
         ${manifests}/kube-controller-manager.yaml`);
-    await waitUntil(
-      "both programs to have stopped",
-      async () => (await lab.hosts[0].ssh("pgrep '^kube-(scheduler|controller)'")).exitCode === 1,
-      { deadlineMs: 120_000 },
-    );
+    const hasCrashed = async () => {
+      const { output } = await project.preview();
+      return output.includes("executable file not found") && output.includes("no such file or directory");
+    };
+    await waitUntil("both programs to have crashed", hasCrashed, { deadlineMs: 180_000, everyMs: 5000 });
     await lab.kubectl("create deployment app --image=registry.local/app:1 --replicas=2");
 
     await pulumi.expectRepair(project, [

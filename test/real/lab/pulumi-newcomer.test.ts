@@ -42,14 +42,10 @@ describe("the installed package under the Pulumi CLI, on three kubeadm nodes", f
     await lab.kubectl("create configmap kept");
     const members = await memberIds(lab);
     await first.run("sed -i 's/- kube-scheduler$/- kube-schedulerrrr/' /etc/kubernetes/manifests/kube-scheduler.yaml");
+    const hasCrashed = async () =>
+      /CrashLoopBackOff|RunContainerError/.test(await lab.kubectl("get pod -n kube-system kube-scheduler-cp-0"));
+    await waitUntil("the scheduler to have crashed", hasCrashed, { deadlineMs: 180_000 });
     await loseData(last, "restarted");
-    await waitUntil(
-      "the scheduler has stopped",
-      async () => (await first.ssh("pgrep -x kube-scheduler")).exitCode === 1,
-      {
-        deadlineMs: 120_000,
-      },
-    );
 
     expect(run("cd site && pulumi preview"))
       .to.contain('cp-0: kube-scheduler: spec.containers[0].command[0]: "kube-schedulerrrr" => "kube-scheduler"')
