@@ -1,6 +1,6 @@
 // Words the reasons why the director would not resurrect as declared, or why that is unknown.
 
-import { type Advice, advice, configKey, inProgram, quorate } from "../../core/advice";
+import { type Advice, advice, inProgram, quorate, stackKey } from "../../core/advice";
 import { isoTimeText } from "../../core/duration";
 import { resurrectionUnknownCode } from "../../core/inconclusive-codes";
 import type { BoshBlocker } from "../bosh-plan";
@@ -55,7 +55,7 @@ export function describeDisabled(disables: readonly DisabledDeployment[]): strin
 
 function keepConfig({ name, rules }: ResurrectionConfig): Advice {
   const isDeclarable = !isPauseName(name) && rules.every((rule) => resurrectionRuleSchema.safeParse(rule).success);
-  const key = inProgram(configKey("configs"), configKey("resurrection.configs"));
+  const key = inProgram("the input `configs`", stackKey("resurrection.configs"));
   if (!isDeclarable) return advice`declare its rules in ${key}`;
   return advice`add \`${JSON.stringify(name)}: ${JSON.stringify({ rules })}\` to ${key}`;
 }
@@ -79,7 +79,7 @@ export function unreadScopeBlocker(name: string, reason: string): BoshBlocker {
 }
 
 export function unreadSwitchBlocker(reason = "the director does not report it"): BoshBlocker {
-  const unmanage = inProgram("remove the BoshResurrection resource", advice`set ${configKey("resurrection", "false")}`);
+  const unmanage = inProgram("remove the BoshResurrection resource", advice`set ${stackKey("resurrection")} to false`);
   return {
     reason: resurrectionUnknownCode,
     where,
