@@ -112,12 +112,13 @@ describe("an incident under the Pulumi CLI", function () {
     project = site.project;
     await project.initStack("prod");
     await pulumi.run(project, "up");
-    const manager = { kind: "manifest-edited", node: "cp-0", fileName: "kube-controller-manager.yaml" } as const;
+    const manager = { node: "cp-0", fileName: "kube-controller-manager.yaml" };
+    const hostPath = ["spec", "volumes", 3, "hostPath", "path"];
     const flag = "--kubeconfig=/etc/kubernetes/controller-manager";
     await site.inject(
       misspeltScheduler("cp-0"),
-      { ...manager, from: `${flag}.conf`, to: `${flag}-XXXX.conf` },
-      { ...manager, from: "path: /etc/kubernetes/pki\n", to: "path: /etc/kubernetes/WRONG-PKI-DIRECTORY\n" },
+      { ...manager, kind: "manifest-edited", from: `${flag}.conf`, to: `${flag}-XXXX.conf` },
+      { ...manager, kind: "manifest-set", path: hostPath, value: "/etc/kubernetes/WRONG-PKI-DIRECTORY" },
       { kind: "service-stopped", node: "cp-1", service: "kubelet" },
     );
     await pulumi.expectRepair(project, [
