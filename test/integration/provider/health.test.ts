@@ -51,6 +51,18 @@ describe("the health of a control plane under Pulumi", () => {
     });
   }
 
+  it("does not call a pod undeclared whose manifest was missing in an earlier refresh", async () => {
+    const { pulumi, inject } = await adopt(withEtcd);
+    await inject(
+      { kind: "manifest-removed", node: "cp-2", fileName: "etcd.yaml" },
+      { kind: "etcd-data-lost", node: "cp-2", state: "empty" },
+    );
+    await pulumi.refresh();
+    const { paths, reasons } = await pulumi.refresh();
+    expect(paths).to.deep.equal(["problems"]);
+    expect(reasons.join()).to.contain("cp-2").and.not.contain("not declared");
+  });
+
   const declared = { "without etcd": bare, "with etcd": withEtcd };
   for (const [outage, program, faults] of [
     ["sa.key is deleted", "with etcd", onAllNodes({ kind: "file-removed", path: "/etc/kubernetes/pki/sa.key" })],

@@ -27,13 +27,15 @@ export function findLiveFiles(...cluster: Parameters<typeof compare>) {
 
 /**
  * Removes the blockers about refused manifests and CAs from the plan of a Pulumi refresh. A refresh knows only the inputs in Pulumi's
- * state, so it cannot check whether the current declaration would still be refused.
+ * state, so it cannot check whether the current declaration would still be refused. For example, a pod whose manifest was missing in an
+ * earlier refresh looks undeclared.
  */
 export function withoutChangeRefusals({ outdated: _outdated, outdatedFiles: _files, ...plan }: Plan): Plan {
-  const needsConsent = (reason: string) =>
+  const needsDeclaration = (reason: string) =>
     Object.hasOwn(changeReasons, reason) ||
     reason === "certificates-ca-replaced" ||
+    reason === "etcd-pod-undeclared" ||
     reason === "file-rejected" ||
     reason === "key-file-changed";
-  return { ...plan, blockers: plan.blockers.filter(({ reason }) => !needsConsent(reason)) };
+  return { ...plan, blockers: plan.blockers.filter(({ reason }) => !needsDeclaration(reason)) };
 }
