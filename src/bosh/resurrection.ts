@@ -16,7 +16,10 @@ const filterSchema = z
     deployments: names.optional().describe("Deployments to match. Default: all."),
     instanceGroups: names.optional().describe("Instance groups to match. Default: all."),
   })
-  .refine((filter) => Object.keys(filter).length > 0, "must contain deployments, instanceGroups or both")
+  .refine(
+    (filter) => (filter.deployments ?? filter.instanceGroups) !== undefined,
+    "must contain deployments, instanceGroups or both",
+  )
   .meta({
     id: "ResurrectionFilter",
     description: "Selects the instances for a rule. If both lists are given, both must match.",

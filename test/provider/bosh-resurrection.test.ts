@@ -106,7 +106,7 @@ describe("the BoshResurrection resource", () => {
     const old = pauseConfigName("old");
     await store(gone, renderPause("gone", { host: thisHolder.host, pid: 2 ** 22 + 1, sinceMs: Date.now() }));
     await store(old, renderPause("old", { ...thisHolder, sinceMs: Date.now() - 25 * 3_600_000 }));
-    await practice.provider.create(type, { ...inputs, deployments: ["gone", "old"] }, false);
+    await practice.provider.create(type, { ...inputs, deployments: [] }, false);
     expect(await storedNames()).to.deep.equal(["no-masters"]);
   });
 

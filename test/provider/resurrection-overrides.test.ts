@@ -85,7 +85,6 @@ describe("resurrection that other configs decide", () => {
     ["is one of several", onForCf, { a: offForCf, b: "rules: [{enabled: true}]", c: offForMysql }, ["a", "c"]],
     ["disables one of all deployments", { enabled: true }, { ops: offForMysql }, ["ops"]],
     ["disables one of two", { enabled: true, deployments: [pksDeploymentName, "cf"] }, { ops: offForCf }, ["ops"]],
-    ["disables a deployment that does not exist yet", { enabled: true, deployments: ["new"] }, { ops: off() }, ["ops"]],
     [
       "disables more than the declared exception",
       { ...onForCf, configs: noMysql },
@@ -181,6 +180,7 @@ describe("resurrection that other configs decide", () => {
       { enabled: true, deployments: ["new"] },
       () => store({ ops: offForMysql }),
     ],
+    ["a declared deployment does not exist", { enabled: true, deployments: ["cg"] }, () => store({ ops: offForCf })],
     [
       "the deployments cannot be listed",
       { enabled: true },
@@ -199,6 +199,12 @@ describe("resurrection that other configs decide", () => {
       expect(stored()).to.deep.equal(before);
     });
   }
+
+  it("prints no declaration to paste for a rule whose filter would be rejected", async () => {
+    store({ ops: off("include: {deployment: [other]}") });
+    const [reason] = (await up(onForCf)).reasons;
+    expect(reason).to.contain("declare its rules").and.not.contain('"include"');
+  });
 
   it("names the config in the plugin's Diff, and fails an update under the Pulumi CLI", async () => {
     const type = "BoshResurrection";

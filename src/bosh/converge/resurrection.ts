@@ -23,7 +23,7 @@ export interface ResurrectionAccess {
   readonly holder?: Omit<PauseHolder, "sinceMs">;
 }
 
-/** Reads the settings, and the instance groups of the deployments that a rule may disable. No names means all deployments. */
+/** Reads the settings, and the instance groups of the named deployments. No names means all that a rule may disable. */
 export async function observeResurrectionOf(
   deployments: readonly string[],
   { director, isHolderAlive, holder }: ResurrectionAccess,
@@ -36,7 +36,8 @@ export async function observeResurrectionOf(
   const names = deployments.length === 0 && hasDisabledRule ? await director.observeDeployments() : seen(deployments);
   if (names.kind === "unknown") return { ...state, configs, affected: names };
   const affected = new Map<string, Section<readonly string[]>>();
-  for (const name of names.value) if (mayDisable(configs, name)) affected.set(name, await readGroups(director, name));
+  const wanted = deployments.length > 0 ? deployments : names.value.filter((name) => mayDisable(configs, name));
+  for (const name of wanted) affected.set(name, await readGroups(director, name));
   return { ...state, configs, affected: seen(affected) };
 }
 

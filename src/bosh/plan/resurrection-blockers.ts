@@ -21,6 +21,7 @@ export interface DisabledDeployment {
 }
 
 const where = "director";
+const checkNames = advice`check the declared names with \`bosh deployments\`, then run ${quorate("preview")} again`;
 
 export function repairUnderWay(deployment: string, { host, pid, sinceMs }: PauseHolder): BoshBlocker {
   const since = isoTimeText(sinceMs);
@@ -74,7 +75,16 @@ export function unreadScopeBlocker(name: string, reason: string): BoshBlocker {
     reason: resurrectionUnknownCode,
     where,
     message: `the resurrection config '${name}' may disable resurrection where it is declared on: ${reason}`,
-    nextStep: advice`check the declared names with \`bosh deployments\`, then run ${quorate("preview")} again`,
+    nextStep: checkNames,
+  };
+}
+
+export function unreadDeploymentBlocker(deployment: string, reason: string): BoshBlocker {
+  return {
+    reason: resurrectionUnknownCode,
+    where,
+    message: `could not check the resurrection of '${deployment}': ${reason}`,
+    nextStep: checkNames,
   };
 }
 

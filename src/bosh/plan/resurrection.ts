@@ -18,6 +18,7 @@ import {
   overriddenBlocker,
   repairUnderWay,
   unreadableConfigBlocker,
+  unreadDeploymentBlocker,
   unreadScopeBlocker,
   unreadSwitchBlocker,
 } from "./resurrection-blockers";
@@ -48,7 +49,7 @@ export interface ResurrectionDeclaration {
 }
 
 export interface ResurrectionObservation extends ResurrectionState {
-  /** The declared deployments that some rule may disable, each with its instance groups. */
+  /** The declared deployments, or else those that some rule may disable, each with its instance groups. */
   readonly affected: Section<ReadonlyMap<string, Section<readonly string[]>>>;
 }
 
@@ -140,6 +141,9 @@ function judgeOtherConfigs(
     if (heldBy !== undefined && paused !== undefined) blockers.push(repairUnderWay(paused.deployment, heldBy));
     else blockers.push(overriddenBlocker(config, disables));
   }
+  // No rule disables a misspelled name, so that name would look protected while the real deployment is not.
+  for (const [deployment, groups] of valueIn(observed.affected) ?? [])
+    if (groups.kind === "unknown") blockers.push(unreadDeploymentBlocker(deployment, groups.reason));
   return { overrides, blockers };
 }
 
@@ -154,7 +158,6 @@ function effectOf(
     return { disables: [], unread: mayMatter ? [`could not list the deployments: ${affected.reason}`] : [] };
   }
   const disables: DisabledDeployment[] = [];
-  const unread: string[] = [];
   for (const [deployment, section] of affected.value) {
     const groups = valueIn(section) ?? possibleNames([config, ...declared.configs], "instanceGroups");
     const wanted = groupsAllowedBy(declared.configs, deployment, groups);
@@ -162,10 +165,9 @@ function effectOf(
     const [disabled] = disabledBy;
     if (disabled === undefined) continue;
     if (isOff) disables.push({ deployment, groups: undefined });
-    else if (section.kind === "unknown") unread.push(section.reason);
-    else disables.push({ deployment, groups: disabled.groups });
+    else if (section.kind === "seen") disables.push({ deployment, groups: disabled.groups });
   }
-  return { disables, unread };
+  return { disables, unread: [] };
 }
 
 /**

@@ -7,7 +7,7 @@ import { isHolderAlive, thisHolder } from "../../../src/bosh/director/pause-hold
 import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
 import { pauseConfigName, renderPause } from "../../../src/bosh/resurrection";
 import { accessDirectly } from "../../../src/bosh/simulated/direct-access";
-import { pksDeploymentName as deployment } from "../../../src/bosh/simulated/scenarios";
+import { pksDeploymentName as deployment, pksDeployment } from "../../../src/bosh/simulated/scenarios";
 import { practiceClients } from "../simulated/practice-clients";
 import { breakFluentd, practiceDirector } from "../simulated/practice-director";
 
@@ -15,8 +15,9 @@ const colleague = { host: `not-${thisHolder.host}`, pid: 1, sinceMs: 0 };
 
 describe("pauses of the resurrector", () => {
   it("are removed only for the declared deployments, and never if another machine set them", async () => {
-    const access = accessDirectly(practiceDirector());
     const holders = { own: undefined, other: undefined, "own-but-held": colleague };
+    const deployments = Object.keys(holders).map((name) => ({ ...pksDeployment(0), name }));
+    const access = accessDirectly(practiceDirector({ deployments }));
     for (const [name, holder] of Object.entries(holders))
       await access.writeConfig(pauseConfigName(name), renderPause(name, holder), "0");
     const declared = { isOn: true, configs: [], deployments: ["own", "own-but-held"] };
