@@ -3,6 +3,7 @@
 import { expect } from "chai";
 import { InlinePulumi } from "../clis/pulumi-cli";
 import { BoshProject } from "./bosh-project";
+import { waitForCrash } from "./crashed-pod";
 import { labOrSkip, openKubeadmLab, openPksLab, openTimeoutMs, waitUntil } from "./lab";
 import { installFluentd, labDeployment, serveLabDirector } from "./pks-director";
 import { Project } from "./project";
@@ -36,11 +37,7 @@ describe("an incident on real hosts under the Pulumi CLI", function () {
       sed -i 's/- kube-scheduler$/- kube-schedulerrrr/' ${manifests}/kube-scheduler.yaml
       sed -i -e 's#${flag}.conf#${flag}-XXXX.conf#' -e 's#path: /etc/kubernetes/pki$#path: /etc/kubernetes/WRONG-PKI-DIRECTORY#' \\
         ${manifests}/kube-controller-manager.yaml`);
-    const hasCrashed = async () => {
-      const { output } = await project.preview();
-      return output.includes("executable file not found") && output.includes("no such file or directory");
-    };
-    await waitUntil("both programs to have crashed", hasCrashed, { deadlineMs: 180_000, everyMs: 5000 });
+    for (const pod of ["kube-scheduler-cp-0", "kube-controller-manager-cp-0"]) await waitForCrash(lab, pod);
     await lab.kubectl("create deployment app --image=registry.local/app:1 --replicas=2");
 
     await pulumi.expectRepair(project, [

@@ -3,6 +3,7 @@
 import { expect } from "chai";
 import { needPulumi } from "../clis/pulumi-cli";
 import { packTarball, Workstation } from "../workstation";
+import { waitForCrash } from "./crashed-pod";
 import { loseData, memberIds } from "./kubeadm-etcd";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { logCommand } from "./project";
@@ -42,9 +43,7 @@ describe("the installed package under the Pulumi CLI, on three kubeadm nodes", f
     await lab.kubectl("create configmap kept");
     const members = await memberIds(lab);
     await first.run("sed -i 's/- kube-scheduler$/- kube-schedulerrrr/' /etc/kubernetes/manifests/kube-scheduler.yaml");
-    const hasCrashed = async () =>
-      /CrashLoopBackOff|RunContainerError/.test(await lab.kubectl("get pod -n kube-system kube-scheduler-cp-0"));
-    await waitUntil("the scheduler to have crashed", hasCrashed, { deadlineMs: 180_000 });
+    await waitForCrash(lab, "kube-scheduler-cp-0");
     await loseData(last, "restarted");
 
     expect(run("cd site && pulumi preview"))
