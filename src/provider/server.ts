@@ -248,7 +248,7 @@ class Provider {
     } else {
       const context = this.contexts.open({ ...call, phase: "preview" });
       const outputs = await withHintFor(context, type.preview(inputs.value, context));
-      // The messages are the plan and its blockers. Without them, nobody may approve the update.
+      // The messages are the plan and its blockers. An operator must not approve an update without seeing them.
       this.options.engineLog.requireDelivered(urn);
       response.setProperties(structOf(wrapSecrets(outputs, withRecordedDigests(inputs, old.recorded))));
     }

@@ -4,6 +4,7 @@
 import { advice, quorate } from "../../core/advice";
 import { inputError, isRecoveryError, lockedError } from "../../core/errors";
 import { type Section, seen, unknown } from "../../nodes/observation";
+import type { InstancePlacement } from "../deployment";
 import type { DirectorAccess, IsHolderAlive, PauseHolder } from "../director-access";
 import {
   planResurrection,
@@ -12,7 +13,7 @@ import {
   type ResurrectionObservation,
   type ResurrectionPlan,
 } from "../plan/resurrection";
-import { mayDisable, watchedGroups } from "../plan/resurrection-verdict";
+import { mayDisable } from "../plan/resurrection-verdict";
 import { renderRules } from "../resurrection";
 import { observeResurrection } from "./observe";
 
@@ -23,7 +24,7 @@ export interface ResurrectionAccess {
   readonly holder?: Omit<PauseHolder, "sinceMs">;
 }
 
-/** Reads the settings, and the instance groups of the named deployments. No names means all that a rule may disable. */
+/** Reads the settings, and the instances of the named deployments. No names means all that a rule may disable. */
 export async function observeResurrectionOf(
   deployments: readonly string[],
   { director, isHolderAlive, holder }: ResurrectionAccess,
@@ -35,15 +36,18 @@ export async function observeResurrectionOf(
   const hasDisabledRule = configs.some(({ rules }) => rules.some(({ enabled }) => !enabled));
   const names = deployments.length === 0 && hasDisabledRule ? await director.observeDeployments() : seen(deployments);
   if (names.kind === "unknown") return { ...state, configs, affected: names };
-  const affected = new Map<string, Section<readonly string[]>>();
+  const affected = new Map<string, Section<readonly InstancePlacement[]>>();
   const wanted = deployments.length > 0 ? deployments : names.value.filter((name) => mayDisable(configs, name));
-  for (const name of wanted) affected.set(name, await readGroups(director, name));
+  for (const name of wanted) affected.set(name, await readPlacements(director, name));
   return { ...state, configs, affected: seen(affected) };
 }
 
-async function readGroups(director: DirectorAccess, deployment: string): Promise<Section<readonly string[]>> {
+async function readPlacements(
+  director: DirectorAccess,
+  deployment: string,
+): Promise<Section<readonly InstancePlacement[]>> {
   try {
-    return seen(watchedGroups(await director.observePlacements(deployment)));
+    return seen(await director.observePlacements(deployment));
   } catch (error) {
     if (!isRecoveryError(error) || error.code === "invariant") throw error;
     return unknown(error.message);

@@ -33,7 +33,7 @@ export function judgeResurrection(
   return { isOff, isSwitchOn: isOn, disabledBy, unreadable };
 }
 
-/** Returns the groups that are left after removing those that the configs disable. */
+/** Returns the groups that no config disables. */
 export function groupsAllowedBy(
   configs: readonly NamedRules[],
   deployment: string,

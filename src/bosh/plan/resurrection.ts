@@ -3,6 +3,7 @@
 
 import { type Section, valueIn } from "../../nodes/observation";
 import type { BoshBlocker } from "../bosh-plan";
+import type { InstancePlacement } from "../deployment";
 import {
   defaultMeltdownLimits,
   isPauseName,
@@ -22,7 +23,7 @@ import {
   unreadScopeBlocker,
   unreadSwitchBlocker,
 } from "./resurrection-blockers";
-import { groupsAllowedBy, judgeResurrection, mayDisable, possibleNames } from "./resurrection-verdict";
+import { groupsAllowedBy, judgeResurrection, mayDisable, possibleNames, watchedGroups } from "./resurrection-verdict";
 
 export type ResurrectionDrift =
   | { readonly kind: "switch"; readonly isOn: boolean; readonly wantedOn: boolean }
@@ -49,8 +50,8 @@ export interface ResurrectionDeclaration {
 }
 
 export interface ResurrectionObservation extends ResurrectionState {
-  /** The declared deployments, or else those that some rule may disable, each with its instance groups. */
-  readonly affected: Section<ReadonlyMap<string, Section<readonly string[]>>>;
+  /** The instances of each declared deployment. If none is declared, the instances of each deployment that a rule may disable. */
+  readonly affected: Section<ReadonlyMap<string, Section<readonly InstancePlacement[]>>>;
 }
 
 /** An undeclared config that disables resurrection where it is declared on. */
@@ -106,8 +107,9 @@ export function isResurrectionOnFor(
   const { deployments = [] } = declared;
   const configs = otherConfigs(declared, observed).filter(({ name }) => !isPauseName(name));
   const isDisabled = (deployment: string): boolean => {
-    const groups = valueIn(observed.affected)?.get(deployment);
-    const real = groups === undefined ? [] : (valueIn(groups) ?? []);
+    const placements = valueIn(observed.affected)?.get(deployment);
+    const real = placements?.kind === "seen" ? watchedGroups(placements.value) : [];
+    // Without the real groups, the rules must disable every possible group.
     const all = real.length > 0 ? real : possibleNames([...configs, ...declared.configs], "instanceGroups");
     const wanted = groupsAllowedBy(declared.configs, deployment, all);
     return wanted.length > 0 && judgeResurrection({ isOn: true, configs }, deployment, wanted).isOff;
@@ -142,8 +144,8 @@ function judgeOtherConfigs(
     else blockers.push(overriddenBlocker(config, disables));
   }
   // No rule disables a misspelled name, so that name would look protected while the real deployment is not.
-  for (const [deployment, groups] of valueIn(observed.affected) ?? [])
-    if (groups.kind === "unknown") blockers.push(unreadDeploymentBlocker(deployment, groups.reason));
+  for (const [deployment, placements] of valueIn(observed.affected) ?? [])
+    if (placements.kind === "unknown") blockers.push(unreadDeploymentBlocker(deployment, placements.reason));
   return { overrides, blockers };
 }
 
@@ -159,7 +161,10 @@ function effectOf(
   }
   const disables: DisabledDeployment[] = [];
   for (const [deployment, section] of affected.value) {
-    const groups = valueIn(section) ?? possibleNames([config, ...declared.configs], "instanceGroups");
+    const groups =
+      section.kind === "seen"
+        ? watchedGroups(section.value)
+        : possibleNames([config, ...declared.configs], "instanceGroups");
     const wanted = groupsAllowedBy(declared.configs, deployment, groups);
     const { isOff, disabledBy } = judgeResurrection({ isOn: true, configs: [config] }, deployment, wanted);
     const [disabled] = disabledBy;

@@ -35,6 +35,7 @@ import {
   stringsAt,
 } from "../../core/json";
 import { diffProperties } from "../../core/property-diff";
+import { valueIn } from "../../nodes/observation";
 import type { OpenDirector } from "../../runs/open/director";
 import { failureReasons, isNew, type ResourceContext, type ResourceType, resourceType } from "../resource";
 import { ResurrectionLog, resurrectionPlanEntry } from "./resurrection-record";
@@ -86,7 +87,6 @@ const accessSchema = z.object(boshResurrectionSchema.shape).pick({ director: tru
 interface Observed {
   readonly inputs: JsonObject;
   readonly deployments: readonly string[];
-  readonly director: DirectorAccess;
   readonly state: ResurrectionObservation;
   /**
    * Names of the configs that are or were declared. The inputs do not always list them all: if a config was deleted manually, a Pulumi
@@ -109,7 +109,6 @@ export function boshResurrectionResource(openDirector: OpenDirector, clock: Cloc
       return {
         inputs,
         deployments,
-        director,
         configNames,
         state: await observeResurrectionOf(deployments, accessTo(director)),
       };
@@ -249,20 +248,17 @@ function describeDrift(drift: ResurrectionDrift): string {
   return `${reason}; up will ${title}: ${command}`;
 }
 
-async function logNotes({ state, deployments, director }: Observed, context: ResourceContext): Promise<void> {
+async function logNotes({ state, deployments }: Observed, context: ResourceContext): Promise<void> {
   for (const { name, skippedRules } of state.configs) {
     if (skippedRules === undefined) continue;
     const rules = countText(skippedRules, "invalid rule");
     await context.log("warning", `the health monitor skips ${rules} in the resurrection config '${name}'`);
   }
   for (const deployment of deployments) {
-    try {
-      const placements = await director.observePlacements(deployment);
-      const vms = placements.filter(({ expectsVm }) => expectsVm).length;
-      await context.log("info", explainMeltdown(deployment, vms));
-    } catch (error) {
-      // Only warn: the resurrector's state was read, and only this explanation is missing.
-      await context.log("warning", ...failureReasons(error));
-    }
+    const placements = valueIn(state.affected)?.get(deployment);
+    if (placements?.kind === "unknown") await context.log("warning", placements.reason);
+    if (placements?.kind !== "seen") continue;
+    const vms = placements.value.filter(({ expectsVm }) => expectsVm).length;
+    await context.log("info", explainMeltdown(deployment, vms));
   }
 }
