@@ -70,6 +70,9 @@ const nodeFaults = {
   // All files exist, but etcd crashes when it reads them. The offline database check detects a zeroed page, but not a bad log record.
   "etcd-database-damaged": (node) => damageData(node, "database"),
   "etcd-log-damaged": (node) => damageData(node, "log"),
+  // The write-ahead log is overwritten from its first byte, alone or with the database. The probe cannot read the member's IDs.
+  "etcd-log-overwritten": (node) => damageData(node, "log", { lacksWalHeader: true }),
+  "etcd-files-overwritten": (node) => damageData(node, "database", { lacksWalHeader: true }),
   // The member's data differs from its peers', and etcd does not notice.
   "etcd-data-corrupt": (node) => withMemberData(node, { isCorrupt: true }),
   // The process is killed once, and its supervisor restarts it.
@@ -219,9 +222,14 @@ function applyFault(world: EtcdWorld, fault: EtcdFault): EtcdWorld {
   }
 }
 
-function damageData({ data }: EtcdWorldNode, damage: MemberData["damage"]): Partial<EtcdWorldNode> {
-  if (data.kind !== "present" || data.damage === "database") return {};
-  return { ...endProcess(undefined), data: { ...data, damage } };
+function damageData(
+  { data }: EtcdWorldNode,
+  damage: MemberData["damage"],
+  header: Pick<MemberData, "lacksWalHeader"> = {},
+): Partial<EtcdWorldNode> {
+  if (data.kind !== "present") return {};
+  const worst = data.damage === "database" ? data.damage : damage;
+  return { ...endProcess(undefined), data: { ...data, ...header, damage: worst } };
 }
 
 /** Changes fields of the raft group that the node's member belongs to. */

@@ -18,7 +18,7 @@ import type {
   FailedAnswer,
 } from "../observation";
 import { etcdRunnerKinds } from "../runners";
-import { damageMessages } from "../world/boot";
+import { damageMessages } from "../world/damage";
 import { databaseBytes, freeBytesOn, freeBytesOnParentDisk } from "../world/disk-space";
 import {
   type EtcdWorld,
@@ -207,7 +207,8 @@ export function observeData(world: EtcdWorld, node: EtcdWorldNode): EtcdObservat
   const { memberId, revision, listed } = data;
   const group = world.groups[data.group];
   // The log of restored data starts at a snapshot, not at the first entry.
-  const logPeerUrls = group?.origin === "restored" ? undefined : listed.flatMap((member) => member.peerUrls);
+  const logged = data.lacksWalHeader ? [] : listed;
+  const logPeerUrls = group?.origin === "restored" ? undefined : logged.flatMap((member) => member.peerUrls);
   const database =
     data.damage === "database" ? { damage: damageMessages.database } : { offline: { revision, totalKeys: keysUsed } };
   const offline = {
@@ -218,8 +219,8 @@ export function observeData(world: EtcdWorld, node: EtcdWorldNode): EtcdObservat
   return {
     ...base,
     state: "present",
-    identity: { clusterId: group?.clusterId ?? memberId, memberId },
-    isQuarantined: node.quarantined.includes(memberId),
+    ...(data.lacksWalHeader ? {} : { identity: { clusterId: group?.clusterId ?? memberId, memberId } }),
+    isQuarantined: !data.lacksWalHeader && node.quarantined.includes(memberId),
     ...(hasProcess(node) ? {} : offline),
   };
 }

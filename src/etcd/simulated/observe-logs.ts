@@ -17,7 +17,7 @@ export function loggedMembersOf(
   world: EtcdWorld,
   { data }: EtcdWorldNode,
 ): Pick<EtcdObservation, "loggedMembers" | "loggedIndex"> {
-  if (data.kind !== "present") return {};
+  if (data.kind !== "present" || data.lacksWalHeader) return {};
   const loggedMembers = data.listed.map(({ id, peerUrls, isLearner }) => ({
     id,
     peerUrls,

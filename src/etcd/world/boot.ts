@@ -7,6 +7,7 @@ import { isSameId, type MemberId } from "../member-id";
 import { type InitialMember, membersOf } from "../membership";
 import type { EtcdMember } from "../observation";
 import { etcdRunnerKinds } from "../runners";
+import { crashOver } from "./damage";
 import { isDiskFull } from "./disk-space";
 import {
   addHarm,
@@ -128,17 +129,11 @@ function startMember(given: EtcdWorld, { name }: EtcdWorldNode): EtcdWorld {
   return node.definition.clusterState === "existing" ? join(world, node) : bootstrap(world, node);
 }
 
-/** Messages that etcd 3.4 prints for a zeroed database page and for a bad write-ahead log record. */
-export const damageMessages = {
-  database: "panic: freepages: failed to get all reachable pages (page 0: invalid type: unknown<00>)",
-  log: "C | etcdserver: read wal error (walpb: crc mismatch) and cannot be repaired",
-} as const;
-
 function startWithData(world: EtcdWorld, node: EtcdWorldNode, data: MemberData): EtcdWorld {
   if (isTooOld(world, node, data.group)) return refuseDowngrade(world, node);
   if (knowsRemoval(world, node, data))
     return changeNode(world, node.name, { exit: "the member has been permanently removed from the cluster" });
-  if (data.damage !== undefined) return changeNode(world, node.name, { exit: damageMessages[data.damage] });
+  if (data.damage !== undefined) return changeNode(world, node.name, { exit: crashOver(data) });
   // etcd serves no clients until it has published itself through a leader. Source: etcd server/embed/serve.go, ReadyNotify.
   const started = changeNode(world, node.name, { ...running, isMute: true });
   const twin = twinOf(world, node);

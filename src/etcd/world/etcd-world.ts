@@ -27,11 +27,10 @@ export type DiskData =
       readonly listed: readonly EtcdMember[];
       /** The data differs from the peers' data. */
       readonly isCorrupt: boolean;
-      /**
-       * The damaged part of the data: the database or the write-ahead log ("log"). Either kind of damage crashes etcd at every start. If
-       * only the write-ahead log is damaged, the database is still readable.
-       */
+      /** The damaged part, which crashes etcd at every start. If it is the write-ahead log ("log"), the database is still readable. */
       readonly damage?: "database" | "log" | undefined;
+      /** The start of the write-ahead log is damaged too, so nothing in the files shows whose data they are. */
+      readonly lacksWalHeader?: true;
     };
 
 export type MemberData = Extract<DiskData, { kind: "present" }>;
