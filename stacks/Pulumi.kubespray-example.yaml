@@ -15,9 +15,8 @@ config:
   # If quorum is lost, set one of these as the restore source. quorate never chooses a source for you.
   # quorate:snapshot: /backup/etcd-snapshot.db
   # quorate:sourceSurvivor: m3
-  # If all control-plane nodes are lost, provide their certificates: a tar.gz of /etc/kubernetes and /etc/ssl/etcd. A backup stack
-  # (topology: backup) has one for each node. If it is encrypted, decrypt it first by following the instructions stored with it.
-  # quorate:pkiBackup: /backup/20261121T101500Z/pki-m1.tar.gz
+  # If all control-plane nodes are lost, provide their certificates: a tar.gz of /etc/kubernetes and /etc/ssl/etcd.
+  # quorate:pkiBackup: /backup/pki-m1.tar.gz
   # Or take the data and the certificates from `quorate backup create`. Also copy quorate:backupPolicy from the control plane's stack.
   # quorate:backup: latest
   # quorate:identity: /media/backup-key.txt

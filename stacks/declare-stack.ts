@@ -1,10 +1,10 @@
 // Selects what to declare, based on `quorate:topology` in the stack configuration. The topology is the type of stack, such as kubeadm.
 
 import * as pulumi from "@pulumi/pulumi";
+import { backupStackRemoved } from "../src/core/backup-stack-removed";
 
 /** Each topology's program is loaded on demand. */
 const topologies: ReadonlyMap<string, (stacks: string) => void> = new Map([
-  ["backup", () => (require("./backup") as typeof import("./backup")).declareBackup()],
   ["cloud-foundry", () => (require("./cloud-foundry") as typeof import("./cloud-foundry")).declareCloudFoundry()],
   ["kubeadm", (stacks: string) => (require("./kubeadm") as typeof import("./kubeadm")).declareKubeadm(stacks)],
   ["kubespray", (stacks: string) => (require("./kubespray") as typeof import("./kubespray")).declareKubespray(stacks)],
@@ -12,13 +12,14 @@ const topologies: ReadonlyMap<string, (stacks: string) => void> = new Map([
 ]);
 
 /**
- * Declares the resources that the stack configuration (Pulumi.<stack>.yaml, fleet.yaml) describes: a control plane, its backups,
+ * Declares the resources that the stack configuration (Pulumi.<stack>.yaml, fleet.yaml) describes: a control plane,
  * a kubespray recovery or a Cloud Foundry. `stacks` is the base directory for relative paths, normally the program's directory.
  * @throws RunError that lists every error in the configuration.
  */
 export function declareStack(stacks: string): void {
   const isInFleet = (require("./fleet") as typeof import("./fleet")).configureFromFleet(stacks);
   const topology = new pulumi.Config("quorate").get("topology");
+  if (topology === "backup") throw new pulumi.RunError(backupStackRemoved);
   const declare = topology === undefined ? undefined : topologies.get(topology);
   if (declare === undefined) {
     const known = [...topologies.keys()].join(", ");

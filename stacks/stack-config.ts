@@ -91,7 +91,7 @@ export const controlPlaneConfig = {
     .string()
     .optional()
     .describe(
-      "The `quorate:directory` of the stack that backs up these nodes. `preview`, `doctor` and `watch` then report the age of the newest backup.",
+      "The directory that a backup stack of an earlier release filled. Commands that read backups also look there.",
     ),
   backupPolicy: z
     .custom<BackupPolicyArgs>((value) => typeof value === "object" && value !== null, "must be an object")

@@ -6,7 +6,6 @@ import { expect } from "chai";
 import { parse } from "yaml";
 import type { z } from "zod";
 import { declaredRestoreSchema } from "../src/etcd/declaration";
-import { backupConfig } from "../stacks/backup";
 import { cloudFoundryConfig } from "../stacks/cloud-foundry";
 import { kubeadmConfig } from "../stacks/kubeadm";
 import { recoveryConfig } from "../stacks/kubespray";
@@ -83,7 +82,6 @@ describe("the commands in the documents", () => {
 
 describe("the declarations in the documents", () => {
   const topologies: Readonly<Record<string, z.ZodObject>> = {
-    backup: backupConfig,
     "cloud-foundry": cloudFoundryConfig,
     kubeadm: kubeadmConfig,
     kubespray: recoveryConfig,

@@ -339,7 +339,6 @@ describe("source files", () => {
     expect(filesWith(/\brenameSync\b|\b(fs|promises)\.rename\b|\brename\b[^;]*from "node:fs/)).to.have.members([
       "src/core/durable-file.ts",
       // These move a directory or a finished file.
-      "src/backup/repository/local-backup-store.ts",
       "src/backup/snapshot/stored.ts",
       "src/kubespray/derive/earlier-recovery.ts",
       "src/kubespray/write/write-recovery.ts",

@@ -43,7 +43,7 @@ export class EarlyDownload {
   async finish(step: EtcdCollectSnapshotStep, into: LocalFile): Promise<TransferOutcome | undefined> {
     try {
       const sums = await this.sums;
-      if (sums === undefined || into.passphrase !== undefined) return undefined;
+      if (sums === undefined) return undefined;
       // guard: early-download-wrong-checksum
       if (sums.sha256 !== step.sha256) return undefined;
       await replaceFileFromStream(into.path, async () => true, { temporary: this.file });

@@ -67,7 +67,7 @@ export const controlPlaneSchema = z
     backups: absolutePath
       .optional()
       .describe(
-        "The directory of this control plane's ControlPlaneBackup, on the machine that runs Quorate. Previews show the age of the latest backup and report any node whose CA differs from the CA in that backup. Default: none.",
+        "The directory that a backup stack of an earlier release filled, on the machine that runs Quorate. Commands that read backups also look there.",
       ),
     backupPolicy: backupPolicySchema
       .optional()

@@ -21,6 +21,6 @@ export interface LocalFiles {
     isComplete: (filled: T) => boolean,
     snapshot?: { readonly sha256?: string },
   ): Promise<WriteOutcome<T>>;
-  /** Streams a file's data. A read or decryption error destroys `data` with that error. `sums` is valid once the stream has ended. */
+  /** Streams a file's data. A read error destroys `data` with that error. `sums` is valid once the stream has ended. */
   read(file: LocalFile): { readonly data: Readable; sums(): FileSums };
 }

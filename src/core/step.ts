@@ -32,21 +32,14 @@ export type LockOutcome =
 /** A file on the machine that quorate runs on. */
 export interface LocalFile {
   readonly path: string;
-  /**
-   * The passphrase for `openssl enc` (AES-256-CBC, PBKDF2), so that the file can be decrypted without quorate. The data is never
-   * written in plain text. Undefined if the file is not encrypted.
-   */
-  readonly passphrase?: string;
 }
 
-/** The checksums and size of the data written to or read from a local file. */
+/** The checksum and size of the data written to or read from a local file. */
 export interface FileSums {
   /** SHA-256 of the data, hex. */
   readonly sha256: string;
   /** Length of the data in bytes. */
   readonly bytes: number;
-  /** SHA-256 of the file, hex. Differs from `sha256` if the file is encrypted. */
-  readonly fileSha256: string;
 }
 
 export type TransferOutcome =

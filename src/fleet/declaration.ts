@@ -129,16 +129,17 @@ export function parseFleet(file: string, text: string): readonly Cluster[] {
 
 /**
  * Rejects clusters that share a node. This happens when a user copies a cluster's entry and edits only part of it. `up` for the copy
- * would then overwrite the other cluster's node. A backup stack may share the nodes of the cluster that it backs up.
+ * would then overwrite the other cluster's node.
  */
 function refuseShared(file: string, clusters: readonly Cluster[]): void {
   const owners = new Map<string, string>();
   for (const { name, settings } of clusters) {
-    const { topology, directory, deployment } = settings;
-    const places =
-      topology === "backup"
-        ? [directory && `the directory ${directory}`]
-        : [deployment && deploymentOf(settings), ...machinesIn(objectAt(settings, "nodes"), dirname(file))];
+    // A leftover backup stack has the nodes of its cluster. Its own run fails, and must not stop the others' from being read.
+    if (settings.topology === "backup") continue;
+    const places = [
+      settings.deployment && deploymentOf(settings),
+      ...machinesIn(objectAt(settings, "nodes"), dirname(file)),
+    ];
     for (const place of places.filter((candidate) => typeof candidate === "string")) {
       const owner = owners.get(place) ?? name;
       if (owner !== name)

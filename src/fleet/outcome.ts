@@ -12,7 +12,7 @@ export interface ClusterOutcome {
 /** Checks whether the command succeeded and left nothing to do or repair. */
 export function isCleanResult({ command, exitCode, findings, plan, resources, nodes, clusters }: RunResult): boolean {
   if ([...nodes, ...clusters].some(({ health }) => health !== "up")) return false;
-  // Also check for changed resources, because a backup that is due has neither findings nor steps.
+  // Also check for changed resources, because a recovery inventory that is due has neither findings nor steps.
   const isDue = command === "preview" && resources.some(({ operation, isTold }) => !isTold && isChange(operation));
   return exitCode === 0 && !isDue && plan.length === 0 && findings.every(({ severity }) => severity === "note");
 }

@@ -2,7 +2,6 @@
 // src/resources and schemas/pulumi-package.json from this table.
 
 import { z } from "zod";
-import { backupSchema } from "../backup/backup";
 import { recordedCasSchema } from "../certificates/observation";
 import { controlPlaneSchema } from "../control-plane/declaration";
 import { lastAppliedSchema } from "../nodes/live-change";
@@ -36,18 +35,6 @@ const nodeStatus = z
   })
   .meta({ id: "NodeStatus", description: "The current state of a node." });
 const statusOfNodes = z.record(z.string(), nodeStatus).describe("The current state of each node, by name.");
-
-const newestBackup = z
-  .strictObject({
-    folder: z.string().describe("The absolute path of the backup directory."),
-    takenAt: z.string().describe("When the backup was taken, in ISO 8601 format (UTC)."),
-    clusterId: z.string().describe("The ID of the etcd cluster that was backed up."),
-    revision: z.string().describe("The revision that the snapshot contains, as a decimal string."),
-    snapshotSha256: z.string().describe("The SHA-256 checksum of the snapshot."),
-    isEncrypted: z.boolean().describe("Whether a passphrase is needed to open the backup."),
-    nodes: z.array(z.string()).describe("The nodes whose certificates and keys are in the backup."),
-  })
-  .meta({ id: "NewestBackup", description: "The newest verified backup." });
 
 const lastApplied = lastAppliedSchema
   .optional()
@@ -135,14 +122,6 @@ export const declaredResources = {
     description: "One systemd unit or monit process on one node, outside a declared control plane.",
     inputs: nodeServiceSchema,
     outputs: outputsOf({ status: statusOfNodes }),
-  },
-  ControlPlaneBackup: {
-    description:
-      "Routine backups: an etcd snapshot and the certificates and keys of every node. Preview shows when the newest verified backup is too old; up takes a backup, verifies it, and removes the oldest backups beyond `keep`.",
-    inputs: backupSchema,
-    outputs: outputsOf({
-      newest: newestBackup.optional().describe("The newest verified backup. Unset if there is none."),
-    }),
   },
   RecoveryInventory: {
     description:

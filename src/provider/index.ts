@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { installOperator, localOperator, takeSudoPassword } from "../adapters/operator";
 import { operatorSocketVariable, remoteOperator } from "../adapters/operator-socket";
 import { redirectVerboseLog } from "../adapters/verbose-log";
-import { localBackupStore } from "../backup/repository/local-backup-store";
 import { packageRoot, packageVersion } from "../core/package-root";
 import { observeSite } from "../runs/kubespray/observe-site";
 import { openBoshFrom } from "../runs/open/bosh";
@@ -20,12 +19,12 @@ import { Masters } from "./bosh/masters";
 import { boshResurrectionResource } from "./bosh/resurrection";
 import { controlPlaneResource } from "./control-plane";
 import { SharedNodes } from "./control-plane/shared-nodes";
-import { controlPlaneBackupResource } from "./control-plane-backup";
 import { EngineLog } from "./engine-log";
 import { exitWithEngine } from "./exit-with-engine";
 import { recoveryInventoryResource } from "./kubespray/inventory";
 import { nodeServiceResource } from "./node-service";
 import { updateRecorder } from "./record-update";
+import { removedBackupResource } from "./removed-backup";
 import { serveProvider } from "./server";
 import { staticPodResource } from "./static-pod";
 
@@ -43,7 +42,7 @@ async function main(): Promise<void> {
     staticPodResource(nodes.open),
     nodeServiceResource(nodes.open),
     recoveryInventoryResource(observeSite),
-    controlPlaneBackupResource(nodes.open, localBackupStore),
+    removedBackupResource,
     boshDeploymentResource(openBoshFrom(openDirector), masters),
     boshResurrectionResource(openDirector),
     foundationResource(openDirector),

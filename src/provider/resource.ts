@@ -112,7 +112,8 @@ export interface ResourceKind<Observed> {
   converge(inputs: JsonObject, context: ResourceContext): Promise<ResourceState>;
 }
 
-export interface ResourceType extends Pick<ResourceKind<never>, "name" | "hasNodes" | "converge" | "schema"> {
+export interface ResourceType extends Pick<ResourceKind<never>, "hasNodes" | "converge" | "schema"> {
+  readonly name: string;
   declaredInputs(inputs: JsonObject): JsonObject;
   check(inputs: JsonObject): CheckedInputs;
   diff(recorded: JsonObject, news: JsonObject): readonly PropertyChange[];
@@ -197,7 +198,6 @@ export type ResourceName =
   | "ControlPlane"
   | "StaticPod"
   | "NodeService"
-  | "ControlPlaneBackup"
   | "RecoveryInventory"
   | "BoshDeployment"
   | "BoshResurrection"

@@ -67,7 +67,7 @@ export interface ControlPlaneArgs {
   readonly rehearse?: pulumi.Input<boolean>;
   /** Keep the certificates and kubeconfigs of these nodes valid. Certificates that expire soon, have expired or were signed by another CA are renewed with the cluster's CA. Default: certificates are not managed. */
   readonly certificates?: pulumi.Input<CertificatesArgs>;
-  /** The directory of this control plane's ControlPlaneBackup, on the machine that runs Quorate. Previews show the age of the latest backup and report any node whose CA differs from the CA in that backup. Default: none. */
+  /** The directory that a backup stack of an earlier release filled, on the machine that runs Quorate. Commands that read backups also look there. */
   readonly backups?: pulumi.Input<string>;
   /** Where `quorate backup` stores this control plane's backups, and for how long. Default: none. */
   readonly backupPolicy?: pulumi.Input<BackupPolicyArgs>;
@@ -101,7 +101,7 @@ export interface ControlPlaneOutputs {
   readonly rehearse: pulumi.Output<boolean>;
   /** Keep the certificates and kubeconfigs of these nodes valid. Certificates that expire soon, have expired or were signed by another CA are renewed with the cluster's CA. Default: certificates are not managed. */
   readonly certificates: pulumi.Output<pulumi.Unwrap<CertificatesArgs> | undefined>;
-  /** The directory of this control plane's ControlPlaneBackup, on the machine that runs Quorate. Previews show the age of the latest backup and report any node whose CA differs from the CA in that backup. Default: none. */
+  /** The directory that a backup stack of an earlier release filled, on the machine that runs Quorate. Commands that read backups also look there. */
   readonly backups: pulumi.Output<string | undefined>;
   /** Where `quorate backup` stores this control plane's backups, and for how long. Default: none. */
   readonly backupPolicy: pulumi.Output<pulumi.Unwrap<BackupPolicyArgs> | undefined>;
@@ -256,64 +256,6 @@ export interface NodeServiceOutputs {
   readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** The current state of each node, by name. */
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
-  /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
-  readonly problems: pulumi.Output<readonly string[] | undefined>;
-}
-
-/** Routine backups: an etcd snapshot and the certificates and keys of every node. Preview shows when the newest verified backup is too old; up takes a backup, verifies it, and removes the oldest backups beyond `keep`. */
-export class ControlPlaneBackup extends resourceClass<ControlPlaneBackupArgs, ControlPlaneBackupOutputs>("ControlPlaneBackup", [
-  "nodes",
-  "etcd",
-  "directory",
-  "keep",
-  "maxAgeHours",
-  "pkiPaths",
-  "extraPaths",
-  "passphrase",
-  "newest",
-  "problems",
-]) {}
-
-/** The inputs of a ControlPlaneBackup. */
-export interface ControlPlaneBackupArgs {
-  /** Node name -> how to connect to the node. */
-  readonly nodes: pulumi.Input<Readonly<Record<string, pulumi.Input<BackupNodeArgs>>>>;
-  /** The etcd cluster on these nodes, as in ControlPlane. */
-  readonly etcd: pulumi.Input<EtcdArgs>;
-  /** The backup directory on the machine that runs quorate. Use a separate one for each control plane. It is created if missing. */
-  readonly directory: pulumi.Input<string>;
-  /** How many of the newest verified backups to keep. Default: 7. */
-  readonly keep?: pulumi.Input<number>;
-  /** The maximum age of the newest verified backup, in hours. Half an hour before this age, `preview` shows that a new backup is due. Default: 24. */
-  readonly maxAgeHours?: pulumi.Input<number>;
-  /** Paths to archive from each node in addition to the snapshot. Missing paths are skipped. The default depends on how etcd is run. */
-  readonly pkiPaths?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** More paths to archive from each node, such as declared files that no manifest or unit names. Default: none. */
-  readonly extraPaths?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** Encrypts the backup in a format that `openssl enc` can decrypt. Default: not encrypted, and readable only by the current user. */
-  readonly passphrase?: pulumi.Input<string>;
-}
-
-/** The outputs of a ControlPlaneBackup: its inputs and its observed state. */
-export interface ControlPlaneBackupOutputs {
-  /** Node name -> how to connect to the node. */
-  readonly nodes: pulumi.Output<Readonly<Record<string, pulumi.Unwrap<BackupNodeArgs>>>>;
-  /** The etcd cluster on these nodes, as in ControlPlane. */
-  readonly etcd: pulumi.Output<pulumi.Unwrap<EtcdArgs>>;
-  /** The backup directory on the machine that runs quorate. Use a separate one for each control plane. It is created if missing. */
-  readonly directory: pulumi.Output<string>;
-  /** How many of the newest verified backups to keep. Default: 7. */
-  readonly keep: pulumi.Output<number>;
-  /** The maximum age of the newest verified backup, in hours. Half an hour before this age, `preview` shows that a new backup is due. Default: 24. */
-  readonly maxAgeHours: pulumi.Output<number>;
-  /** Paths to archive from each node in addition to the snapshot. Missing paths are skipped. The default depends on how etcd is run. */
-  readonly pkiPaths: pulumi.Output<readonly string[] | undefined>;
-  /** More paths to archive from each node, such as declared files that no manifest or unit names. Default: none. */
-  readonly extraPaths: pulumi.Output<readonly string[] | undefined>;
-  /** Encrypts the backup in a format that `openssl enc` can decrypt. Default: not encrypted, and readable only by the current user. */
-  readonly passphrase: pulumi.Output<string | undefined>;
-  /** The newest verified backup. Unset if there is none. */
-  readonly newest: pulumi.Output<NewestBackup | undefined>;
   /** Why the last refresh found the resource unhealthy, in a few messages. Unset if it was healthy. */
   readonly problems: pulumi.Output<readonly string[] | undefined>;
 }
@@ -1259,30 +1201,6 @@ export interface NodeStatus {
   readonly services: Readonly<Record<string, string>>;
   /** The state of the etcd member on this node: "voting" when healthy. Set only if etcd is declared. */
   readonly etcd?: string;
-}
-
-/** A node whose certificates and keys are archived. */
-export interface BackupNodeArgs {
-  /** How to connect to the node. */
-  readonly access: UnionInput<AccessArgs>;
-}
-
-/** The newest verified backup. */
-export interface NewestBackup {
-  /** The absolute path of the backup directory. */
-  readonly folder: string;
-  /** When the backup was taken, in ISO 8601 format (UTC). */
-  readonly takenAt: string;
-  /** The ID of the etcd cluster that was backed up. */
-  readonly clusterId: string;
-  /** The revision that the snapshot contains, as a decimal string. */
-  readonly revision: string;
-  /** The SHA-256 checksum of the snapshot. */
-  readonly snapshotSha256: string;
-  /** Whether a passphrase is needed to open the backup. */
-  readonly isEncrypted: boolean;
-  /** The nodes whose certificates and keys are in the backup. */
-  readonly nodes: readonly string[];
 }
 
 /** A host that replaces another host. */

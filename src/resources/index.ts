@@ -20,6 +20,7 @@ export {
   type PodTemplateArgs,
   podFor,
 } from "./control-plane";
+export { ControlPlaneBackup } from "./control-plane-backup";
 export * from "./generated";
 export * from "./kubespray-recovery";
 export type { Pod } from "./pod";

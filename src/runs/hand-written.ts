@@ -11,7 +11,6 @@ const configuredNames: readonly string[] = [
   "BoshDeployment cluster",
   "BoshResurrection resurrector",
   "KubesprayRecovery recovery",
-  "ControlPlaneBackup backup",
 ];
 
 /** `hasKey` checks whether the stack's configuration has `quorate:<key>`. Without `resource`, the answer is for the whole stack. */

@@ -74,7 +74,7 @@ export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptio
     // Without local files, a snapshot is represented only by its checksum.
     const outcome = await run(step);
     const { sha256 } = step;
-    return outcome.kind === "done" ? { kind: "done", sha256, fileSha256: sha256, bytes: databaseBytes.usual } : outcome;
+    return outcome.kind === "done" ? { kind: "done", sha256, bytes: databaseBytes.usual } : outcome;
   };
   return {
     observe: async (node, wish) => {

@@ -99,7 +99,7 @@ export function describeTransfers(makeSubject: () => TransferSubject): void {
     const path = await subject().put("printed.db", awkward);
     const outcome = await nodes.collect(collectStep(subject().node, path, sumOf(awkward)), { path: into });
     const sum = sumOf(awkward);
-    expect(outcome).to.deep.equal({ kind: "done", sha256: sum, bytes: awkward.length, fileSha256: sum });
+    expect(outcome).to.deep.equal({ kind: "done", sha256: sum, bytes: awkward.length });
     expect(sumOf(readFileSync(into))).to.equal(sum);
     expect(statSync(into).mode & 0o777).to.equal(0o600);
     expect(readdirSync(join(local, "deep/er"))).to.deep.equal(["snapshot.db"]);
@@ -150,36 +150,6 @@ export function describeTransfers(makeSubject: () => TransferSubject): void {
     expect(outcome.kind === "failed" && outcome.message).to.match(/^etcdDeliverSnapshot .*checksum mismatch$/);
     expect(await subject().read(path)).to.equal(undefined);
     expect(await subject().read(`${path}.part`)).to.equal(undefined);
-  });
-
-  it("encrypts a download in openssl's format, and decrypts an upload", async () => {
-    const into = { path: join(local, "sealed"), passphrase: "correct horse $(battery) 'staple'" };
-    const path = await subject().put("plain.db", awkward);
-    const outcome = await nodes.collect(collectStep(subject().node, path, sumOf(awkward)), into);
-    const file = readFileSync(into.path);
-    expect(outcome).to.deep.equal({
-      kind: "done",
-      sha256: sumOf(awkward),
-      bytes: awkward.length,
-      fileSha256: sumOf(file),
-    });
-    expect(file.subarray(0, 8).toString("latin1")).to.equal("Salted__");
-    expect(file.includes(awkward.subarray(0, 64))).to.equal(false);
-    const back = subject().pathOf("back.db");
-    const delivered = await nodes.deliver(deliverStep(subject().node, back, into.path, sumOf(awkward)), into);
-    expect(delivered).to.deep.equal(outcome);
-    expect(sumOf((await subject().read(back)) ?? Buffer.alloc(0))).to.equal(sumOf(awkward));
-  });
-
-  it("fails and uploads nothing when the passphrase is wrong", async () => {
-    const into = { path: join(local, "sealed"), passphrase: "one" };
-    const path = await subject().put("plain.db", awkward);
-    await nodes.collect(collectStep(subject().node, path, sumOf(awkward)), into);
-    const back = subject().pathOf("unopened.db");
-    const step = deliverStep(subject().node, back, into.path, sumOf(awkward));
-    const outcome = await nodes.deliver(step, { ...into, passphrase: "two" });
-    expect(outcome.kind).to.equal("failed");
-    expect(await subject().read(back)).to.equal(undefined);
   });
 
   it("names the local file that cannot be read", async () => {

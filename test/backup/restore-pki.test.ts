@@ -10,7 +10,7 @@ import { kubeadmDeclaration } from "../simulator/worlds";
 
 const clock = { nowMs: () => 0, sleep: async () => undefined };
 const restore = { node: "cp-0", localFile: "/backups/pki.tar.gz", sha256: "ab", paths: [] };
-const done: TransferOutcome = { kind: "done", sha256: "ab", fileSha256: "cd", bytes: 1 };
+const done: TransferOutcome = { kind: "done", sha256: "ab", bytes: 1 };
 
 async function run(observation: NodeObservation, outcome: TransferOutcome) {
   const calls: string[] = [];

@@ -22,6 +22,15 @@ const conflicts: readonly RegExp[] = [
   /^code duplicate-host$/,
 ];
 
+/** What was removed on purpose. `step` is the text that gives the upgrade step, in both CHANGELOG.md and docs/upgrading.md. */
+export const removals: readonly { readonly facts: RegExp; readonly step: string }[] = [
+  {
+    facts:
+      /^(config backup |(input|output) ControlPlaneBackup |export (ControlPlaneBackup\w+|BackupNode\w*|NewestBackup)$)/,
+    step: "#replace-a-backup-stack",
+  },
+];
+
 function linesOf(file: string): readonly string[] {
   return fs.readFileSync(file, "utf8").split("\n").filter(Boolean);
 }
@@ -41,7 +50,7 @@ export function lostFacts(today: readonly string[], isCovered: (fact: string) =>
   const present = new Set(today);
   const [first = [], ...later] = files.map(linesOf);
   const recorded = [...first.filter((fact) => !conflicts.some((conflict) => conflict.test(fact))), ...later.flat()];
-  const covered = recorded.filter(isCovered);
+  const covered = recorded.filter((fact) => isCovered(fact) && !removals.some(({ facts }) => facts.test(fact)));
   expect(covered, "recorded facts").to.not.be.empty;
   return covered.filter((fact) => !present.has(fact));
 }
@@ -54,5 +63,8 @@ export function expectNothingLost(today: readonly string[], isCovered: (fact: st
     fs.writeFileSync(unreleasedFile, `${[...added].sort().join("\n")}\n`);
   }
   const lost = lostFacts(today, isCovered);
-  expect(lost, `users may rely on these; keep them, and add an alias:\n${lost.join("\n")}\n`).to.deep.equal([]);
+  expect(
+    lost,
+    `users may rely on these; keep them, or list them in \`removals\` with an upgrade step:\n${lost.join("\n")}\n`,
+  ).to.deep.equal([]);
 }

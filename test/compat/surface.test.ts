@@ -1,14 +1,16 @@
-// The public surface may grow. It fails when something that a release had is removed or changed.
+// The public surface may grow. It fails when something that a release had is removed or changed without an upgrade step.
 // test/real/host/compat.test.ts does the same for the commands that start other processes.
 
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect } from "chai";
 import { Command } from "commander";
 import { commandGroups } from "../../src/cli/command-groups";
 import { TestContext } from "../cli/test-context";
 import { argumentsOf, inProcessCases } from "./command-cases";
 import { commandFacts, documentFacts, schemaFacts } from "./facts";
-import { copySite, type Site } from "./site";
-import { answerFacts, caseOf, expectNothingLost, lostFacts } from "./snapshot";
+import { copySite, repository, type Site } from "./site";
+import { answerFacts, caseOf, expectNothingLost, lostFacts, removals } from "./snapshot";
 import { staticFacts } from "./surface";
 
 describe("the public surface", () => {
@@ -20,6 +22,11 @@ describe("the public surface", () => {
 
   it("keeps every command, flag, exit code, code, config key, input, output, schema field, export and metric", () => {
     expectNothingLost(staticFacts(), (fact) => caseOf(fact) === undefined);
+  });
+
+  it("has an upgrade step for each removal", () => {
+    for (const page of ["CHANGELOG.md", "docs/upgrading.md"])
+      for (const { step } of removals) expect(readFileSync(join(repository, page), "utf8"), page).to.contain(step);
   });
 
   for (const [name, line] of Object.entries(inProcessCases)) {

@@ -1,4 +1,4 @@
-// Writes a release's backups from a real etcd member on loopback: a backup stack's, a policy's, and an encrypted store with a journal.
+// Writes a release's backups from a real etcd member on loopback: a policy's, and an encrypted store with a journal.
 
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -7,7 +7,7 @@ import { openStore } from "../../src/backup/repository/open-store";
 import { openEtcdBinaries } from "../real/etcd/loopback-cluster";
 import { SingleMemberSite } from "../real/etcd/single-member-site";
 import { StreamProcess, untilReached } from "../real/etcd/stream-site";
-import { originalDirectory, releasedPassphrase } from "./site";
+import { originalDirectory } from "./site";
 
 const pki = path.join(originalDirectory, "pki");
 
@@ -23,29 +23,6 @@ function declarePolicy(site: SingleMemberSite, directory: string, recipients: re
     extraPaths: [pki],
   };
   fs.writeFileSync(configFile(site, "site"), stringify(settings));
-}
-
-async function writeStackBackup(site: SingleMemberSite, directory: string): Promise<void> {
-  const { config: own } = parse(fs.readFileSync(configFile(site, "site"), "utf8"));
-  const config = {
-    "quorate:topology": "backup",
-    "quorate:nodes": own["quorate:nodes"],
-    "quorate:etcd": own["quorate:etcd"],
-    "quorate:directory": directory,
-    "quorate:pkiPaths": [pki],
-  };
-  fs.writeFileSync(configFile(site, "backup"), stringify({ config }));
-  await site.project.succeed("stack", "init", "backup");
-  await site.project.succeed(
-    "config",
-    "set",
-    "--secret",
-    "quorate:passphrase",
-    releasedPassphrase,
-    "--stack",
-    "backup",
-  );
-  await site.project.succeed("up", "--yes", "--stack", "backup");
 }
 
 async function writeJournal(site: SingleMemberSite, directory: string): Promise<void> {
@@ -72,9 +49,6 @@ export async function writeBackups(target: string): Promise<void> {
   try {
     await site.put([["/fixture", "from the backup"]]);
     await site.put([["/other", "another key"]]);
-    site.declare({ usesEtcdctl: true });
-    await writeStackBackup(site, path.join(stores, "stack"));
-    site.declare();
     declarePolicy(site, path.join(stores, "policy"), []);
     await site.project.succeed("backup", "create", "--stack", "site");
     await writeJournal(site, path.join(stores, "stream"));

@@ -1,6 +1,5 @@
 // Explores the engine's wire encoding, value comparison and backup retention with random inputs.
 
-import { keepsNewestBackups } from "../backup/plan/backup-properties";
 import {
   findsAnyDifference,
   ignoresOrderOfKeys,
@@ -16,6 +15,5 @@ export function values(): Exploration {
     explored(removesSecretMarkers, 1000),
     explored(ignoresOrderOfKeys, 1000),
     explored(findsAnyDifference, 1000),
-    explored(keepsNewestBackups, 1000),
   ]);
 }

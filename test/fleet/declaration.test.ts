@@ -23,7 +23,6 @@ describe("the declaration of a fleet", () => {
       "h:22",
     ],
     ["clusters: { a: { deployment: cf }, b: { deployment: cf } }", "deployment cf"],
-    ["clusters: { a: &a { topology: backup, directory: /b }, b: *a }", "/b"],
     ["{ defaults: { accept: [last-copy-0a1b2c3d4e] }, clusters: { a: {} } }", "defaults.accept: "],
     ["{ defaults: { etcd: { acceptRevision: 1 } }, clusters: { a: {} } }", "defaults.etcd.acceptRevision: "],
     ["clusters: { a: { nodes: { n: { access: { director: { clientSecret: x } } } } } }", "clientSecret: "],

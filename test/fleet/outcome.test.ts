@@ -29,9 +29,9 @@ describe("the result of one cluster", () => {
       expect(canContinueFleet(resultOf(fields))).to.equal(continues);
     });
 
-  it("is not clean while a backup is due, and clean once it is taken", () => {
+  it("is not clean while a recovery inventory is due, and clean once it is written", () => {
     const resources = [
-      { type: "ControlPlaneBackup", name: "b", operation: "update", isDone: true, isTold: false, changes: [] },
+      { type: "RecoveryInventory", name: "b", operation: "update", isDone: true, isTold: false, changes: [] },
     ];
     expect(["preview", "up"].map((command) => isCleanResult(resultOf({ command, resources })))).to.deep.equal([
       false,

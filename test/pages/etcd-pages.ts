@@ -11,7 +11,7 @@ import type { SystemdEtcdLab } from "../real/lab/lab";
 import type { Reader } from "../real/lab/reader";
 import { waitUntil } from "../real/lab/wait-until";
 import { blocksOf } from "./page";
-import { atNode, declareBackup, stackFile, type } from "./real-pages";
+import { atNode, stackFile, type } from "./real-pages";
 import type { Answer } from "./terminal";
 import type { TypedRow } from "./typed-row";
 
@@ -78,7 +78,6 @@ async function endOfJournal({ terminal }: EtcdReader) {
 
 /** Sets the first node up as the pages assume: a clone in /opt/quorate, the project in /srv/site, and a user with ssh access. */
 async function setUpServer(reader: EtcdReader): Promise<void> {
-  declareBackup(reader);
   const copy = (from: string, to: string, excluded: string) =>
     `tar -C '${from}' ${excluded} -c . | ssh root@10.0.0.10 'mkdir -p ${to} && tar -xC ${to}'`;
   await type(
@@ -91,8 +90,8 @@ async function setUpServer(reader: EtcdReader): Promise<void> {
     sed -i 's#IdentityFile .*#IdentityFile ~/.ssh/id#' /home/quorate/.ssh/config
     chmod 600 /home/quorate/.ssh/*
     useradd --home-dir /home/quorate quorate
-    mkdir -p /etc/quorate /srv/backups && touch /etc/quorate/passphrase
-    chown -R quorate: /home/quorate /srv/site /srv/backups /opt/quorate`,
+    mkdir -p /etc/quorate /srv/site-state && touch /etc/quorate/passphrase
+    chown -R quorate: /home/quorate /srv/site /srv/site-state /opt/quorate`,
     { input: fs.readFileSync(reader.lab.identity, "utf8") },
   );
 }
@@ -115,19 +114,15 @@ const createStack = (name: string) => (reader: EtcdReader) =>
 export const etcdPages: readonly Readonly<Record<string, readonly TypedRow<EtcdReader>[]>>[] = [
   {
     "docs/reference/results.md": [{ types: "quorate preview -s prod --json | jq", shows: /^All 3 nodes are in sync/m }],
-    "docs/how-to/backup-stack.md": [
-      { types: "mkdir -p /srv/site-state", at: atNode, before: setUpServer },
-      {
-        types: "systemctl daemon-reload",
-        at: atNode,
-        before: writeUnits("docs/how-to/backup-stack.md", "quorate-backup.service", "quorate-backup.timer"),
-      },
-      { types: "systemctl enable --now", at: atNode, before: createStack("backup") },
-      { types: "systemctl start", at: atNode },
-      { types: "journalctl -u", at: atNode, shows: /saved and verified backup/ },
-    ],
     "docs/how-to/monitor-drift.md": [
-      { types: "install -d -o quorate", at: atNode, before: createStack("prod") },
+      {
+        types: "install -d -o quorate",
+        at: atNode,
+        before: async (reader) => {
+          await setUpServer(reader);
+          await createStack("prod")(reader);
+        },
+      },
       {
         types: "systemctl daemon-reload",
         at: atNode,
@@ -146,7 +141,7 @@ export const etcdPages: readonly Readonly<Record<string, readonly TypedRow<EtcdR
     "docs/how-to/backups.md": [
       {
         types: "age-keygen",
-        before: (reader) => hostOf(reader).run("systemctl disable --now quorate-{watch,backup}.timer quorate-watch"),
+        before: (reader) => hostOf(reader).run("systemctl disable --now quorate-watch.timer quorate-watch"),
         shows: /age1/,
       },
       { types: "quorate backup create", before: declarePolicy, hasOtherDetails: true, shows: /stored and verified/ },

@@ -1,9 +1,10 @@
 // The commands of each page that run on real nodes, with their set-up and expected results. Except for the README, the pages run in
 // this order against one cluster, so each page starts from the state that the previous page left.
 
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { expect } from "chai";
 import { parse, stringify } from "yaml";
+import { newKey } from "../backup/repository/stored-backups";
 import type { Reader } from "../real/lab/reader";
 import type { TypedEnd } from "./terminal";
 import type { TypedRow } from "./typed-row";
@@ -184,22 +185,10 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
     { types: "quorate trust 10.0.0.11", before: changeHostKey(1) },
     { types: "quorate trust 10.0.0.11 --jump-host", before: both((reader) => reader.configureSsh(), changeHostKey(1)) },
   ],
-  "docs/how-to/backup-stack.md": [
-    { types: "quorate stack init backup", before: declareBackup },
-    { types: "quorate config set -s backup" },
-    // The snapshot can come from any follower.
-    {
-      types: "quorate preview -s backup",
-      hasOtherDetails: true,
-      shows: /a backup is due: there is no verified backup \(newest verified backup: none\)/,
-    },
-    { types: "quorate up -s backup --yes --skip-preview", shows: /saved and verified backup/ },
-    { types: "quorate preview -s backup --expect-no-changes" },
-  ],
   "docs/how-to/one-broken-master.md": [
     {
       types: "quorate preview -s prod",
-      before: ({ lab }) => lab.hosts[1]?.cutNetwork(),
+      before: both(takeBackup, ({ lab }) => lab.hosts[1]?.cutNetwork()),
       exitCode: 4,
       hasOtherDetails: true,
       shows: /2 of 3 nodes are in sync; cp-1 cannot be reached; etcd has quorum/,
@@ -209,7 +198,7 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
   "docs/how-to/keys.md": [
     {
       types: "quorate restore-pki -n cp-1=",
-      before: both(nameBackup, loseNode(1)),
+      before: loseNode(1),
       shows: /: restored from the backup of /,
     },
     { types: "quorate restore-pki -n cp-1=", shows: /: restored from the backup of / },
@@ -251,8 +240,8 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
     { types: "quorate trust 10.0.0.11", before: changeHostKey(1) },
     { types: "quorate trust 10.0.0.12", before: changeHostKey(2) },
     {
-      types: "quorate restore -s prod /srv/backups",
-      before: both(nameBackup, onNode(0, "install /opt/lab-tools/etcdutl /usr/local/bin/etcdutl")),
+      types: "quorate restore -s prod --identity",
+      before: onNode(0, "install /opt/lab-tools/etcdutl /usr/local/bin/etcdutl"),
       shows: /etcd was restored/,
     },
   ],
@@ -262,29 +251,17 @@ export function stackFile({ home }: Reader, stack: string): string {
   return `${home}/site/stacks/Pulumi.${stack}.yaml`;
 }
 
-/** Declares the backup stack as the page describes: `quorate:etcd` and each node's access come from the captured file. */
-export function declareBackup(reader: Reader): void {
-  const { config } = parse(readFileSync(stackFile(reader, "prod"), "utf8"));
-  const nodes = Object.entries<{ access: object }>(config["quorate:nodes"]).map(([name, { access }]) => [
-    name,
-    { access },
-  ]);
-  const own = {
-    "quorate:topology": "backup",
-    "quorate:directory": "/srv/backups/prod",
-    "quorate:keep": 14,
-    "quorate:nodes": Object.fromEntries(nodes),
-    "quorate:etcd": config["quorate:etcd"],
-  };
-  writeFileSync(stackFile(reader, "backup"), stringify({ config: own }));
-  writeFileSync(`${reader.home}/site/passphrase.txt`, "correct-horse\n");
-}
-
-/** Copies the newest backup to the directory name that the pages use. */
-function nameBackup({ home }: Reader): void {
-  const name = "20261121T101500Z";
-  const taken = readdirSync(`${home}/${backups}`).sort().at(-1) ?? name;
-  if (taken !== name) cpSync(`${home}/${backups}/${taken}`, `${home}/${backups}/${name}`, { recursive: true });
+/** Declares a policy and takes the backup that the later pages restore. */
+async function takeBackup(reader: Reader): Promise<void> {
+  const { identity, recipient } = await newKey();
+  writeFileSync(`${reader.home}/site/backup-key.txt`, `${identity}\n`);
+  const policy = { store: { kind: "directory", path: `${reader.home}/${backups}` }, recipients: [recipient] };
+  const { config, ...rest } = parse(readFileSync(stackFile(reader, "prod"), "utf8"));
+  writeFileSync(
+    stackFile(reader, "prod"),
+    stringify({ ...rest, config: { ...config, "quorate:backupPolicy": policy } }),
+  );
+  await type("quorate backup create -s prod")(reader);
 }
 
 function declareRestore(restore: object) {

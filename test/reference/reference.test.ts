@@ -51,7 +51,9 @@ describe("the reference", () => {
         ...(added[name] ?? []),
       ]);
     }
-    for (const name of Object.keys(quorate).filter((key) => /^[A-Z]/.test(key))) expect(rowsOf(name)).not.to.be.empty;
+    // ControlPlaneBackup only throws its upgrade step.
+    const classes = Object.keys(quorate).filter((key) => /^[A-Z]/.test(key) && key !== "ControlPlaneBackup");
+    for (const name of classes) expect(rowsOf(name)).not.to.be.empty;
     expect(page).not.to.match(/---\|\n(?!\|)/);
   });
 

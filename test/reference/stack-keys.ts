@@ -11,7 +11,6 @@ const topologies: Readonly<Record<string, string>> = {
     "Declares a recovery with kubespray's own playbook, for machines that must be reinstalled. See [the how-to](../how-to/kubespray-recovery.md).",
   pks: "Declares a PKS or TKGI cluster, reached through its BOSH director or by ssh to its masters. See [the how-to](../how-to/pks-masters.md).",
   "cloud-foundry": "Declares a Cloud Foundry deployment on BOSH. See [the how-to](../how-to/cloud-foundry-zone.md).",
-  backup: "Declares backups of a control plane in a separate stack. See [the how-to](../how-to/backup-stack.md).",
 };
 
 /** Returns the page for the contents of schemas/stack.schema.json. */

@@ -5,13 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { sharedCaFingerprints } from "../../src/backup/plan/ca-fingerprints";
-import { localBackupStore } from "../../src/backup/repository/local-backup-store";
 import { openStore } from "../../src/backup/repository/open-store";
 import type { StoreDeclaration } from "../../src/control-plane/backup-policy";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
 import { observeBackups, startObservingBackups } from "../../src/runs/state/newest-backup";
 import { injectFault, observeNode, type World } from "../../src/simulator";
-import { storeBackup, useDirectory } from "../backup/repository/stored-backups";
+import { storeBackup, storeStackBackup, useDirectory } from "../backup/repository/stored-backups";
 import { kubeadmDeclaration, kubeadmWorld } from "../simulator/worlds";
 import { expectWording } from "../wording";
 
@@ -24,18 +23,13 @@ describe("observeBackups", () => {
   let directory: string;
 
   async function store(hoursAgo: number, content = "whole"): Promise<string> {
-    const draft = await localBackupStore(directory).begin();
-    writeFileSync(draft.pathOf("snapshot.db"), content);
-    const sums = { sha256: "a".repeat(64), dataSha256: "a".repeat(64), bytes: "whole".length };
-    return draft.store(
-      {
-        ...{ version: 1, clusterId: "c", revision: 7, isEncrypted: false, missingNodes: [] },
-        takenAt: new Date(nowMs - hoursAgo * 3_600_000).toISOString(),
-        files: [{ name: "snapshot.db", role: "snapshot", node: "cp-0", ...sums }],
-        authorities: sharedCaFingerprints(observe(world)),
-      },
-      undefined,
-    );
+    const fields = { authorities: sharedCaFingerprints(observe(world)) };
+    const folder = await storeStackBackup(directory, nowMs - hoursAgo * 3_600_000, {
+      snapshot: Buffer.from("whole"),
+      fields,
+    });
+    writeFileSync(join(folder, "snapshot.db"), content);
+    return folder;
   }
 
   beforeEach(() => {

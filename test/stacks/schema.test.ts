@@ -6,7 +6,6 @@ import { expect } from "chai";
 import { z } from "zod";
 import { etcdDeclarationSchema } from "../../src/etcd/declaration";
 import { accessSchema } from "../../src/nodes/declaration";
-import { backupConfig } from "../../stacks/backup";
 import { cloudFoundryConfig } from "../../stacks/cloud-foundry";
 import { kubeadmConfig } from "../../stacks/kubeadm";
 import { recoveryConfig } from "../../stacks/kubespray";
@@ -50,7 +49,7 @@ function forEditors(key: string, value: unknown): unknown {
 
 describe("the schema of the stack config file", () => {
   it("covers every topology (QUORATE_TEST_GOLDEN=update rewrites it)", () => {
-    const topologies = [kubeadmConfig, recoveryConfig, pksConfig, cloudFoundryConfig, backupConfig].map(configOf);
+    const topologies = [kubeadmConfig, recoveryConfig, pksConfig, cloudFoundryConfig].map(configOf);
     const schema = {
       $schema: "https://json-schema.org/draft/2020-12/schema",
       title: "Pulumi.<stack>.yaml of a stack that quorate declares",

@@ -13,7 +13,6 @@ import { type Admission, admissionProblem, knownPast, olderDataProblem } from ".
 import { withCreationTime } from "../plan/backup-source";
 import { etcdCaFiles, etcdCaFingerprints, keyIdsByPath } from "../plan/ca-fingerprints";
 import { unreadGap } from "../plan/files";
-import type { Cluster } from "../plan/ownership";
 import type { PolicyRecord } from "../policy-record";
 import { type SnapshotScan, scanSnapshot } from "../snapshot/scan";
 import { type LiveSnapshot, type LiveSnapshotOptions, realEtcdOf, saveLiveSnapshot } from "./live-snapshot";
@@ -24,8 +23,6 @@ export interface CaptureRequest extends Pick<LiveSnapshotOptions, "onProgress" |
   readonly nodes: NodeAccess;
   readonly clock: Clock;
   readonly admission: Admission;
-  /** The CAs that all nodes share, if the format records them. */
-  readonly authorities?: Cluster["authorities"];
   /** Where the snapshot is written, unencrypted. */
   readonly snapshotFile: string;
 }
@@ -47,7 +44,7 @@ export async function captureCluster(
   filesOf: (node: string, observations: readonly NodeObservation[]) => CollectPkiStep,
   directory: string,
 ): Promise<Captured> {
-  const { controlPlane, nodes, clock, admission, authorities, snapshotFile, onProgress } = request;
+  const { controlPlane, nodes, clock, admission, snapshotFile, onProgress } = request;
   const past = knownPast(admission, clock.nowMs());
   const snapshot = await identify(
     request,
@@ -55,13 +52,7 @@ export async function captureCluster(
   );
   const { observations } = snapshot;
   const views = observations.map(viewOf);
-  const older = olderDataProblem(
-    admission,
-    { ...snapshot, authorities },
-    realEtcdOf(controlPlane),
-    views,
-    clock.nowMs(),
-  );
+  const older = olderDataProblem(admission, snapshot, realEtcdOf(controlPlane), views, clock.nowMs());
   if (older !== undefined) throw blockedError(older.message, [], { hint: older.nextStep, risks: older.risks });
   // Files come second: a new encryption key is added to the configuration before any value is encrypted with it.
   onProgress?.("archive the files of each node");
@@ -83,13 +74,13 @@ export async function captureCluster(
 
 /** Identifies the cluster of a saved snapshot. @throws RecoveryError "blocked" if the store is another cluster's. */
 export async function identify(
-  { controlPlane, admission, authorities, snapshotFile }: CaptureRequest,
+  { controlPlane, admission, snapshotFile }: CaptureRequest,
   snapshot: LiveSnapshot,
 ): Promise<CapturedSnapshot> {
   const { clusterId, observations } = snapshot;
   const scan = await scanSnapshot(snapshotFile, etcdCaFingerprints(observations));
   const identity = withCreationTime(scan.identity, clusterId, realEtcdOf(controlPlane), observations.map(viewOf));
-  const problem = admissionProblem(admission, { clusterId, identity, authorities });
+  const problem = admissionProblem(admission, { clusterId, identity });
   if (problem !== undefined) throw blockedError(problem.message, [], { hint: problem.nextStep, risks: problem.risks });
   return { ...snapshot, ...scan, identity: { ...identity, etcdCaKeyIds: keyIdsByPath(etcdCaFiles(observations)) } };
 }

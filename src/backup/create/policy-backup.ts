@@ -9,7 +9,6 @@ import { scratchDirectory } from "../../adapters/private-directory";
 import { type BackupPolicy, defaultRetention } from "../../control-plane/backup-policy";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
-import { advice, bareKey } from "../../core/advice";
 import type { Clock } from "../../core/clock";
 import { Consents } from "../../core/consent";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
@@ -143,8 +142,7 @@ function admissionOf(
   { store, recorded, consents = new Consents() }: BackupRequest,
   records: readonly PolicyRecord[],
 ): Admission {
-  const ownStoreAdvice = advice`give it its own store in ${bareKey("backupPolicy")}`;
-  return { location: store.location, records, recorded, consents, ownStoreAdvice };
+  return { location: store.location, records, recorded, consents };
 }
 
 /** The suffix keeps two backups apart that start in the same second, such as a timer's and the stream's. */

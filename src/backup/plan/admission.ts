@@ -1,7 +1,7 @@
-// The one rule for whether a cluster may be backed up to a store, for both formats: the store is not another cluster's, and the cluster
+// The one rule for whether a cluster may be backed up to a store: the store is not another cluster's, and the cluster
 // has not lost data since its last backup.
 
-import { type Advice, advice, doing, quorate } from "../../core/advice";
+import { advice, bareKey, doing, quorate } from "../../core/advice";
 import type { Consents } from "../../core/consent";
 import { nameRisk, type Risk } from "../../core/consent/risk";
 import type { EtcdNodeView } from "../../etcd/assessment";
@@ -15,10 +15,7 @@ export interface Admission extends Pick<ClusterPast, "recorded"> {
   readonly location: string;
   /** The store's backups, newest first. */
   readonly records: readonly Backup[];
-  /** Absent for the backup stack, which backs up older data only to a new store. */
-  readonly consents?: Consents | undefined;
-  /** Says how to give a cluster a store of its own. */
-  readonly ownStoreAdvice: Advice;
+  readonly consents: Consents;
 }
 
 /** Returns what the cluster must have reached before a snapshot is taken. */
@@ -37,10 +34,7 @@ function askConsent(admission: Admission, refusal: BackupRefusal, clusterId: str
     consents,
     records: [newest],
     recorded,
-    ownStoreAdvice,
   } = admission;
-  const orElse = (instruction: Advice) => advice`${refusal.nextStep}; if the older data is correct, ${instruction}`;
-  if (consents === undefined) return { ...refusal, nextStep: orElse(ownStoreAdvice) };
   const known = [newest, recorded].map((point) => `${point?.clusterId} ${point?.revision}`);
   const summary = "back up etcd, although it has less data than before";
   const risk: Risk = { kind: "backup-of-older-data", where: "", facts: { clusterId, known }, summary };
@@ -48,20 +42,24 @@ function askConsent(admission: Admission, refusal: BackupRefusal, clusterId: str
   const named = nameRisk(risk);
   // The stream prints this refusal too, but takes no consent.
   const command = doing({ kind: "accept", ids: [named.id] }, quorate("backup", "create", "--accept", named.id));
-  return { ...refusal, risks: [named], nextStep: orElse(advice`run ${command}`) };
+  return {
+    ...refusal,
+    risks: [named],
+    nextStep: advice`${refusal.nextStep}; if the older data is correct, run ${command}`,
+  };
 }
 
 /** Returns why the store is not this cluster's. */
 export function admissionProblem(admission: Admission, cluster: Cluster): BackupRefusal | undefined {
-  const { location, records, consents, ownStoreAdvice } = admission;
+  const { location, records } = admission;
   const proven = foreignStoreProblem(cluster, records, true);
   const problem = proven ?? foreignStoreProblem(cluster, records);
   if (problem === undefined) return undefined;
   const refusal = {
     message: `cannot back up to ${location}: ${problem}`,
-    nextStep: advice`${ifDataIsLost}; if this is another cluster or a rebuilt one, ${ownStoreAdvice}`,
+    nextStep: advice`${ifDataIsLost}; if this is another cluster or a rebuilt one, give it its own store in ${bareKey("backupPolicy")}`,
   };
-  return proven === undefined && consents !== undefined ? askConsent(admission, refusal, cluster.clusterId) : refusal;
+  return proven === undefined ? askConsent(admission, refusal, cluster.clusterId) : refusal;
 }
 
 /** Compares the revisions in a shared store, which `knownPast` leaves out, once the snapshot has shown which backups are whose. */

@@ -8,7 +8,6 @@ import type { Finding } from "../../core/finding";
 import { isCaRole } from "../../etcd/declared-fields";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { VerifiedBackup } from "./backup";
-import { compareCas } from "./ownership";
 
 /** Returns, for each path, the CA fingerprints that all nodes share. The list is empty if the nodes disagree. */
 export function sharedCaFingerprints(observations: readonly NodeObservation[]): Record<string, string[]> {
@@ -42,18 +41,6 @@ export function keyIdsByPath(files: readonly PemFile[]): RecordedCas {
   for (const [path, pem] of files)
     ids[path] = [...new Set([...(ids[path] ?? []), ...readCertificates(pem.toString()).map(keyIdOf)])];
   return ids;
-}
-
-/** Checks whether a backup has the nodes' CAs. If that is unknown, checks that those CAs already existed when it was taken. */
-export function mayHaveCasOf(
-  record: Pick<VerifiedBackup["record"], "authorities" | "takenAt">,
-  observations: readonly NodeObservation[],
-): boolean {
-  const match = compareCas(record.authorities, sharedCaFingerprints(observations));
-  if (match !== "unknown") return match === "same";
-  return observations
-    .flatMap(authoritiesOf)
-    .every(({ notBeforeSeconds = 0 }) => notBeforeSeconds * 1000 <= Date.parse(record.takenAt));
 }
 
 /** Reports nodes whose CAs differ from the backup. These are notes, not faults: a CA may have been rotated on purpose. */

@@ -22,7 +22,7 @@ import {
   type PolicyBackups,
   recordName,
 } from "./index";
-import { localBackupStore, readBackupRecord } from "./local-backup-store";
+import { findStackDamage, listStackBackups, readBackupRecord } from "./local-backup-store";
 import { openStore } from "./open-store";
 import { fetchStackFile, type StackBackup, verifyRecord } from "./stack-backup";
 
@@ -69,7 +69,7 @@ export async function findBackups({ store, directory }: BackupPlaces): Promise<F
   const stored = store && (await listPolicyBackups(store));
   const backups: NodeBackup[] = store ? (stored?.records ?? []).map((record) => policyBackup(store, record)) : [];
   const unreadable = [...(stored?.unreadable ?? [])];
-  for (const backup of directory === undefined ? [] : await localBackupStore(directory).list()) {
+  for (const backup of directory === undefined ? [] : listStackBackups(directory)) {
     const id = basename(backup.folder);
     if (backup.kind === "recorded") backups.push({ ...backup, kind: "stack", id });
     else if (isBackupId(id)) unreadable.push({ id, reason: backup.reason });
@@ -178,7 +178,7 @@ export function isLocked(backup: NodeBackup, { identities, passphrase }: BackupS
 /** Reads every file as it is stored, and returns one sentence for each that is missing or damaged. Needs no key. */
 export async function findDamage(backup: NodeBackup): Promise<readonly string[]> {
   if (backup.kind === "policy") return findStoredDamage(backup.store, backup.record);
-  const damage = await localBackupStore(dirname(backup.folder)).findDamage(backup.folder, backup.record);
+  const damage = await findStackDamage(backup.folder, backup.record);
   return damage === undefined ? [] : [damage];
 }
 

@@ -1,19 +1,20 @@
 // Reads a backup in the format of the backup stack: a directory with backup.json (version 1), its seal, and files that `openssl enc` may
 // have encrypted.
 
-import { createWriteStream, rmSync } from "node:fs";
+import { createReadStream, createWriteStream, rmSync } from "node:fs";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { localFiles } from "../../adapters/local-files";
+import { ChecksumStream, transferBufferBytes } from "../../adapters/checksum-stream";
 import { advice } from "../../core/advice";
 import { Consents } from "../../core/consent";
 import { requireAccepted } from "../../core/consent/require";
 import { inputError } from "../../core/errors";
-import { knownFields } from "../../core/known-fields";
 import type { BackupFile, BackupRecord } from "../backup";
 import { throwIfFull } from "../snapshot/file";
 import { readSealedRecord } from "./local-backup-store";
+import { decipherFor, encryptionHeaderBytes } from "./stack-passphrase";
 
 export interface StackBackup {
   readonly kind: "stack";
@@ -30,13 +31,13 @@ export async function verifyRecord(
   consents?: Consents,
 ): Promise<BackupRecord> {
   if (passphrase === undefined) return record;
-  // guard: restore-pki-unencrypted-backup
+  // guard: stack-backup-unencrypted
   if (!record.isEncrypted)
     throw inputError(`a passphrase was given, but the backup in ${folder} is not encrypted`, {
       hint: "check whether the backup was replaced; if it was never encrypted, remove --passphrase-file",
     });
   const sealed = await readSealedRecord(folder, passphrase);
-  // guard: restore-pki-wrong-seal
+  // guard: stack-backup-wrong-seal
   if (sealed === "another's")
     throw inputError(`the backup record in ${folder} was written with a different passphrase, or has been modified`, {
       hint: "check the passphrase; if it is correct, do not trust this backup and use another one",
@@ -44,7 +45,7 @@ export async function verifyRecord(
   if (sealed !== "unsealed") return sealed;
   const summary = `use the backup of ${record.takenAt}, whose origin cannot be verified`;
   const risk = { kind: "unsealed-backup", where: "", facts: { source: JSON.stringify(record) }, summary } as const;
-  // guard: restore-pki-without-seal
+  // guard: stack-backup-without-seal
   requireAccepted((consents ?? new Consents()).withRestore({ unsealed }), [risk], (accept) =>
     inputError(`cannot verify the origin of the backup in ${folder}: backup.json.seal not found`, {
       hint: advice`use a newer backup, or ${consents === undefined ? "add --unsealed" : accept} if an older quorate version created this one and no other user can write to the directory`,
@@ -68,19 +69,28 @@ export async function fetchStackFile(
 ): Promise<void> {
   if (record.isEncrypted && passphrase === undefined) throw missingPassphrase();
   const path = join(folder, file.name);
-  const { data, sums } = localFiles.read({ path, ...(record.isEncrypted && knownFields({ passphrase })) });
   const hint = "use another backup";
   rmSync(intoPath, { force: true });
-  const into = createWriteStream(intoPath, { flags: "wx", mode: 0o600 });
+  const data = new ChecksumStream();
   try {
-    await (file.role === "pki" ? pipeline(data, createGunzip(), into) : pipeline(data, into));
+    const start = record.isEncrypted ? encryptionHeaderBytes : 0;
+    const header = await buffer(createReadStream(path, { end: encryptionHeaderBytes - 1 }));
+    const decrypt = record.isEncrypted && passphrase !== undefined ? [await decipherFor(header, passphrase)] : [];
+    await pipeline([
+      createReadStream(path, { start, highWaterMark: transferBufferBytes }),
+      ...decrypt,
+      data,
+      ...(file.role === "pki" ? [createGunzip()] : []),
+      createWriteStream(intoPath, { flags: "wx", mode: 0o600 }),
+    ]);
   } catch (cause) {
     rmSync(intoPath, { force: true });
     throwIfFull(cause, intoPath);
-    throw inputError(`could not open ${path}: ${(cause as Error).message}`, { cause, hint });
+    const suspect = record.isEncrypted ? "; the passphrase may be wrong" : "";
+    throw inputError(`could not open ${path}: ${(cause as Error).message}${suspect}`, { cause, hint });
   }
   // guard: fetch-wrong-stack-file
-  if (sums().sha256 !== file.dataSha256) {
+  if (data.digest !== file.dataSha256) {
     rmSync(intoPath, { force: true });
     throw inputError(`${path} does not match its recorded checksum: the passphrase is wrong or the file is damaged`, {
       hint,

@@ -163,7 +163,7 @@ function describe(changes: readonly Change[], stack: string): DeclarationEdit {
       ? ["put the new addresses of `otherPeerUrls` into etcd's manifests or settings, and into its certificates"]
       : []),
     "point DNS names and load balancers to the new addresses",
-    "run `quorate trust` for each new address, and update the addresses in your backup stack",
+    "run `quorate trust` for each new address",
     `run \`quorate preview --stack ${quoteWord(stack)}\``,
   ];
   return { changes, lines, nextSteps };

@@ -168,7 +168,6 @@ async function openArchive(
   directory: string,
 ): Promise<Pick<PkiRestore, "localFile" | "sha256">> {
   const backup = await authenticate(found, secrets);
-  // guard: restore-pki-unshared-cas
   if (needsSharedCas)
     requireSharedCas(
       backup.kind === "stack" ? backup.record : { authorities: await sharedCasOf(backup, secrets), files: [] },

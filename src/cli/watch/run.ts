@@ -5,8 +5,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { systemClock } from "../../adapters/system-clock";
 import { postWebhook, webhookRoute } from "../../adapters/webhook";
-import { listBackups } from "../../backup/converge/rotate-backups";
-import { localBackupStore } from "../../backup/repository/local-backup-store";
+import { findStackDamage, listStackBackups } from "../../backup/repository/local-backup-store";
 import { replaceFile } from "../../core/durable-file";
 import { inputError } from "../../core/errors";
 import { type FoundStack, findStack, withPassphrase } from "../../engine/stack";
@@ -96,8 +95,11 @@ export function metricsFile(file: string): string {
 /** Returns when the newest good backup was taken, in Unix seconds, or 0 if there is none. */
 async function newestBackup(folder: string, warn: (text: string) => void): Promise<number> {
   try {
-    const { verified } = await listBackups(localBackupStore(folder), (found) => found.length > 0);
-    return verified[0] === undefined ? 0 : Date.parse(verified[0].record.takenAt) / 1000;
+    for (const backup of listStackBackups(folder)) {
+      if (backup.kind === "recorded" && (await findStackDamage(backup.folder, backup.record)) === undefined)
+        return Date.parse(backup.record.takenAt) / 1000;
+    }
+    return 0;
   } catch (error) {
     warn(reasonOf(error));
     return 0;

@@ -40,7 +40,7 @@ export function addNodes(edit: StackEdit, args: readonly string[], options: AddO
     ...(isPod && added.some(({ otherHosts = [] }) => otherHosts.length > 0)
       ? [`check that etcd's manifest and certificates for ${names} have each of the addresses`]
       : []),
-    `add ${names} to the API server load balancer and to your backup stack`,
+    `add ${names} to the API server load balancer`,
     ...(edit.read("files") === undefined
       ? []
       : [`after \`up\`, declare the files of ${names}: \`quorate capture --update\``]),

@@ -26,7 +26,7 @@ export function retireNodes(edit: StackEdit, nodes: readonly string[], options: 
     ...(left % 2 === 0
       ? [`add a node with \`quorate add-node\`: ${left} members tolerate no more failures than ${left - 1}`]
       : []),
-    `remove ${nodes.join(", ")} from the API server load balancer and from your backup stack`,
+    `remove ${nodes.join(", ")} from the API server load balancer`,
     ...(etcd.runner.kind === "monit" || options.peerUrl !== undefined
       ? []
       : [

@@ -39,7 +39,7 @@ async function open(controlPlane: ControlPlaneDeclaration, source: BackupSource)
   const { env } = process;
   if ((controlPlane.backupPolicy ?? controlPlane.backups) === undefined)
     throw inputError("etcd.restore names a backup, but the control plane declares no store", {
-      hint: "set backupPolicy, or backups for the directory of a backup stack",
+      hint: "set backupPolicy, or backups for the directory of an earlier backup stack",
     });
   const identities =
     privateKey === undefined

@@ -37,13 +37,13 @@ export function noteUnprotected(
   return { plan: { ...plan, notes: [...plan.notes, told] }, told: { unprotected } };
 }
 
-function gapsOf({ nodes, etcd, certificates, backups, backupPolicy }: ControlPlaneDeclaration): readonly Gap[] {
+function gapsOf({ nodes, etcd, certificates, backupPolicy }: ControlPlaneDeclaration): readonly Gap[] {
   // BOSH owns the files and certificates of its jobs.
   const own = Object.values(nodes).filter(({ access }) => access.kind !== "bosh" && etcd?.runner.kind !== "monit");
   const isMissing: Record<Gap, boolean> = {
     files: own.some(({ files }) => files === undefined),
     certificates: own.length > 0 && certificates === undefined,
-    backups: (backupPolicy ?? backups) === undefined,
+    backups: backupPolicy === undefined,
   };
   return (Object.keys(gaps) as Gap[]).filter((gap) => isMissing[gap]);
 }

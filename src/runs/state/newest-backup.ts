@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isFromFuture, type VerifiedBackup } from "../../backup/plan/backup";
 import { findBackupCaMismatches } from "../../backup/plan/ca-fingerprints";
-import { localBackupStore } from "../../backup/repository/local-backup-store";
+import { listStackBackups } from "../../backup/repository/local-backup-store";
 import type { StoreDeclaration } from "../../control-plane/backup-policy";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { Finding } from "../../core/finding";
@@ -95,7 +95,7 @@ export async function observeBackups(
 ): Promise<ObservedBackups> {
   if (directory === undefined) return { notes: [] };
   try {
-    const recorded = (await localBackupStore(directory).list()).filter((backup) => backup.kind === "recorded");
+    const recorded = listStackBackups(directory).filter((backup) => backup.kind === "recorded");
     const newest = recorded.find((backup) => !isFromFuture(backup, nowMs) && hasFiles(backup));
     if (newest === undefined) return none(`no complete backup found in ${directory} on this machine`);
     return {

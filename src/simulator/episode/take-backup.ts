@@ -5,6 +5,7 @@ import { planSnapshot, withCreationTime } from "../../backup/plan/backup-source"
 import { type Cluster, ownBackups } from "../../backup/plan/ownership";
 import { expiredBackups } from "../../backup/plan/retention";
 import { isComplete, type PolicyRecord, policyRecordVersion } from "../../backup/policy-record";
+import { Consents } from "../../core/consent";
 import { inputError } from "../../core/errors";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { memberData, worldNode } from "../../etcd/world/etcd-world";
@@ -31,7 +32,7 @@ export function takeBackup(site: Site, identify = (cluster: Cluster): Cluster =>
     records: backups.map(({ record }) => record),
     recorded:
       lastClusterId && lastRevision !== undefined ? { clusterId: lastClusterId, revision: lastRevision } : undefined,
-    ownStoreAdvice: "use another store",
+    consents: new Consents(),
   };
   const plan = planSnapshot(declared, views, knownPast(admission, timeMs));
   if (plan.kind === "blocked") return plan.message;

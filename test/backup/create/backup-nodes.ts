@@ -52,7 +52,7 @@ export class BackupNodes {
       for (const [name, text] of Object.entries(this.files)) archive.entry({ name: name.slice(1) }, text);
       archive.finalize();
       writeFileSync(path, gzipSync(await buffer(archive)));
-      return { kind: "done", sha256: "", fileSha256: "", bytes: 0 };
+      return { kind: "done", sha256: "", bytes: 0 };
     },
     deliver: async () => ({ kind: "failed", message: "a backup uploads nothing" }),
     close: async () => undefined,

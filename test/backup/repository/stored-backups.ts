@@ -1,17 +1,15 @@
 // Builds policy backups for tests.
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { createCipheriv, createHash, createHmac, pbkdf2Sync } from "node:crypto";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
 import { generateIdentity, identityToRecipient } from "age-encryption";
-import { localFiles } from "../../../src/adapters/local-files";
 import type { BackupFile, BackupRecord } from "../../../src/backup/backup";
 import type { ObjectStore } from "../../../src/backup/object-store";
 import type { PolicyRecord } from "../../../src/backup/policy-record";
 import { putBackupFile, putRecord } from "../../../src/backup/repository";
-import { localBackupStore } from "../../../src/backup/repository/local-backup-store";
 
 export async function newKey(): Promise<{ identity: string; recipient: string }> {
   const identity = await generateIdentity();
@@ -58,30 +56,45 @@ interface StackContent {
   readonly fields?: Partial<BackupRecord>;
 }
 
-/** Stores a backup in the backup stack's format, and returns its directory. */
+const salt = Buffer.alloc(16, 1);
+const derive = (passphrase: string, saltBytes: number, bytes: number) =>
+  pbkdf2Sync(passphrase, salt.subarray(0, saltBytes), 600_000, bytes, "sha256");
+const sha256Of = (data: Buffer) => createHash("sha256").update(data).digest("hex");
+
+/** Encrypts as `openssl enc -aes-256-cbc -pbkdf2` does. `secret` is the key, followed by the IV. */
+function encrypted(data: Buffer, secret: Buffer): Buffer {
+  const cipher = createCipheriv("aes-256-cbc", secret.subarray(0, 32), secret.subarray(32));
+  return Buffer.concat([Buffer.from("Salted__"), salt.subarray(0, 8), cipher.update(data), cipher.final()]);
+}
+
+/** Stores a backup in the format of a backup stack, and returns its directory. test/compat has backups that the releases wrote. */
 export async function storeStackBackup(
   directory: string,
   time: string | number,
   content: StackContent,
 ): Promise<string> {
   const { snapshot = Buffer.from("snapshot"), archives = {}, passphrase, fields } = content;
-  const draft = await localBackupStore(directory).begin();
-  const write = async (plain: string, data: Buffer, role: BackupFile["role"], node: string): Promise<BackupFile> => {
-    const name = passphrase === undefined ? plain : `${plain}.enc`;
-    const written = await localFiles.write(
-      { path: draft.pathOf(name), passphrase },
-      (sink) => pipeline([data], sink),
-      () => true,
-    );
-    if (written.kind !== "kept") throw new Error(`could not write ${name}`);
-    return { name, role, node, sha256: written.sums.fileSha256, dataSha256: written.sums.sha256, bytes: data.length };
+  const { id, takenAt, clusterId, revision } = recordAt(time);
+  const folder = join(directory, id);
+  mkdirSync(folder, { recursive: true });
+  const secret = passphrase === undefined ? undefined : derive(passphrase, 8, 48);
+  const write = (plain: string, data: Buffer, role: BackupFile["role"], node: string): BackupFile => {
+    const name = secret === undefined ? plain : `${plain}.enc`;
+    const stored = secret === undefined ? data : encrypted(data, secret);
+    writeFileSync(join(folder, name), stored);
+    return { name, role, node, sha256: sha256Of(stored), dataSha256: sha256Of(data), bytes: data.length };
   };
-  const files = [await write("snapshot.db", snapshot, "snapshot", "cp-0")];
-  for (const [node, data] of Object.entries(archives)) files.push(await write(`pki-${node}.tar.gz`, data, "pki", node));
-  const { takenAt, clusterId, revision } = recordAt(time);
+  const files = [
+    write("snapshot.db", snapshot, "snapshot", "cp-0"),
+    ...Object.entries(archives).map(([node, data]) => write(`pki-${node}.tar.gz`, data, "pki", node)),
+  ];
   const isEncrypted = passphrase !== undefined;
-  return draft.store(
-    { version: 1, takenAt, clusterId, revision, isEncrypted, files, missingNodes: [], ...fields },
-    passphrase,
-  );
+  const record = { version: 1, takenAt, clusterId, revision, isEncrypted, files, missingNodes: [], ...fields };
+  const text = JSON.stringify(record);
+  writeFileSync(join(folder, "backup.json"), text);
+  if (passphrase !== undefined) {
+    const hmac = createHmac("sha256", derive(passphrase, 16, 32)).update(text);
+    writeFileSync(join(folder, "backup.json.seal"), `v1 ${salt.toString("hex")} ${hmac.digest("hex")}\n`);
+  }
+  return folder;
 }

@@ -62,16 +62,15 @@ describe("the verbose log of a node", function () {
     expectNoSecrets(log, [planted, renderManifest(step.manifest)]);
   });
 
-  it("shows the size of a snapshot or a key archive, and neither its bytes nor its passphrase", async () => {
+  it("shows the size of a snapshot or a key archive, and not its bytes", async () => {
     const planted = "planted-private-key-material-91c2";
-    const passphrase = "planted-backup-passphrase-55d0";
     const [onNode, here, back] = [path.join(root, "ca.key"), path.join(root, "here"), path.join(root, "back.db")];
     fs.writeFileSync(onNode, planted);
     const sum = sumOf(Buffer.from(planted));
     const archive = { kind: "collectPki", node: "cp-0", reason: "test", paths: [onNode], excluded: [] } as const;
     const nodes = openLocal();
     const log = await captureVerbose(async () => {
-      await nodes.collect(archive, { path: path.join(root, "pki"), passphrase });
+      await nodes.collect(archive, { path: path.join(root, "pki") });
       await nodes.collect(collectStep("cp-0", onNode, sum), { path: here });
       await nodes.deliver(deliverStep("cp-0", back, here, sum), { path: here });
     });
@@ -79,7 +78,7 @@ describe("the verbose log of a node", function () {
     expect(log).to.contain("> cp-0: download collectPki").and.contain("> cp-0: upload etcdDeliverSnapshot");
     expect(log.match(/< cp-0: done, \d+ bytes/g)).to.have.length(3);
     expect(log).to.contain(`done, ${planted.length} bytes`);
-    expectNoSecrets(log, [planted, passphrase]);
+    expectNoSecrets(log, [planted]);
   });
 
   it("shows the exit code of a script that fails, and not what it printed", async () => {

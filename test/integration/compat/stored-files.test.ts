@@ -1,13 +1,12 @@
 // Files that the releases stored open with today's code, and no data is lost. releases/README.md explains how they were written.
 
-import { createHash } from "node:crypto";
+import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { buffer } from "node:stream/consumers";
+import { gunzipSync } from "node:zlib";
 import { expect } from "chai";
-import { localFiles } from "../../../src/adapters/local-files";
-import { listBackups } from "../../../src/backup/converge/rotate-backups";
-import { localBackupStore, readSealedRecord } from "../../../src/backup/repository/local-backup-store";
+import { findStackDamage, listStackBackups, readSealedRecord } from "../../../src/backup/repository/local-backup-store";
+import { fetchStackFile } from "../../../src/backup/repository/stack-backup";
 import { renderCheckpoint } from "../../../src/engine/checkpoint";
 import { SecretValue } from "../../../src/engine/property-value";
 import { findStack, openStack, requireState } from "../../../src/engine/stack";
@@ -63,13 +62,16 @@ for (const release of releases) {
       const directory = fs.existsSync(site.path("backups"))
         ? site.path("backups")
         : path.join(releasesDirectory, release, "real-backups/stack");
-      const { verified, notes } = await listBackups(localBackupStore(directory), () => false);
       const folder = path.join(directory, fs.readdirSync(directory).join());
       const record = JSON.parse(fs.readFileSync(path.join(folder, "backup.json"), "utf8"));
-      expect([notes, verified]).to.deep.equal([[], [{ kind: "recorded", folder, record }]]);
-      for (const { name, dataSha256 } of record.files) {
-        const data = await buffer(localFiles.read({ path: `${folder}/${name}`, passphrase: releasedPassphrase }).data);
-        expect(createHash("sha256").update(data).digest("hex")).to.equal(dataSha256);
+      expect(listStackBackups(directory)).to.deep.equal([{ kind: "recorded", folder, record }]);
+      expect(await findStackDamage(folder, record)).to.equal(undefined);
+      for (const file of record.files) {
+        const plain = site.path("plain");
+        await fetchStackFile({ kind: "stack", id: "", folder, record }, file, releasedPassphrase, plain);
+        const args = ["enc", "-d", "-aes-256-cbc", "-pbkdf2", "-iter", "600000", "-in", path.join(folder, file.name)];
+        const expected = execFileSync("openssl", [...args, "-pass", `pass:${releasedPassphrase}`]);
+        expect(fs.readFileSync(plain).equals(file.role === "pki" ? gunzipSync(expected) : expected)).to.equal(true);
       }
       // The first release had no seals.
       expect(await readSealedRecord(folder, releasedPassphrase)).to.deep.equal(

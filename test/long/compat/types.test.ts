@@ -12,12 +12,17 @@ const page = fs.readFileSync(path.join(repository, "docs/upgrading.md"), "utf8")
 const section = /^## Types\n(.*?)^## /ms.exec(page)?.[1] ?? "";
 const edits = /```ts\n(.*?)```/s.exec(section)?.[1] ?? "";
 
+/** The types that were removed on purpose. Their upgrade steps are checked with `removals` in compat/snapshot.ts. */
+const removedTypes = /\bq\.(ControlPlaneBackup|BackupNode|NewestBackup)/;
+
 describe("a strict program of a release", () => {
   let errors: ReturnType<typeof compileErrorsOf>;
   before(function () {
     this.timeout(300_000);
     const programs = releases.map((release) => {
-      const statements = readStatements(path.join(releasesDirectory, release, "types.txt"));
+      const statements = readStatements(path.join(releasesDirectory, release, "types.txt")).filter(
+        (line) => !removedTypes.test(line),
+      );
       return [`src/${release}.ts`, moduleOf(statements)] as const;
     });
     errors = compileErrorsOf(new Map([...programs, ["src/edits.ts", edits]]), plainStrict);

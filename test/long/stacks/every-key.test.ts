@@ -3,7 +3,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect } from "chai";
 import type { z } from "zod";
-import { backupConfig, declareBackup } from "../../../stacks/backup";
 import { cloudFoundryConfig, declareCloudFoundry } from "../../../stacks/cloud-foundry";
 import { declareKubeadm, kubeadmConfig } from "../../../stacks/kubeadm";
 import { declareKubespray, recoveryConfig } from "../../../stacks/kubespray";
@@ -127,22 +126,6 @@ const stacks: Readonly<Record<string, Stack>> = {
       run: false,
       ansible: "ansible-playbook",
       virtualenv: { folder: "venv" },
-    },
-  },
-  backup: {
-    schema: backupConfig,
-    declare: declareBackup,
-    base: { nodes: ssh("a"), etcd, directory: "/srv/backups" },
-    others: {
-      nodes: ssh("b"),
-      etcd: { ...etcd, runner: { kind: "systemd" } },
-      directory: "/srv/other",
-      keep: 3,
-      ...secrets,
-      maxAgeHours: 5,
-      pkiPaths: ["/etc/pki"],
-      extraPaths: ["/etc/keys"],
-      passphrase: "correct horse battery",
     },
   },
 };

@@ -1,7 +1,7 @@
-// Runs the backup commands against two real single-member clusters that name the same store and the same backup stack directory.
+// Runs the backup commands against two real single-member clusters that name the same store.
 
 import { once } from "node:events";
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { field, protobufObject } from "../../objects/stored-objects";
@@ -20,20 +20,6 @@ describe("a store that has a cluster's backup", function () {
     readdirSync(owner.storeDirectory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
       .length;
 
-  const stackDirectory = () => join(owner.project.folder, "stack");
-  const runStack = (site: SingleMemberSite) => site.project.run("up", "--stack", "backup", "--yes", "--skip-preview");
-  const verifyStack = (site: SingleMemberSite) =>
-    site.project.run("backup", "verify", "--store", stackDirectory(), "--stack", "site");
-
-  /** Dates the stack's only backup in the future, which makes the next one due and keeps it later than etcd's start. */
-  function makeDue(): readonly string[] {
-    const names = readdirSync(stackDirectory());
-    const file = join(stackDirectory(), names[0] ?? "", "backup.json");
-    const takenAt = new Date(Date.now() + 7_200_000).toISOString();
-    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")), takenAt }));
-    return names;
-  }
-
   async function bootstrap(site: SingleMemberSite, uid: string, writes: number): Promise<void> {
     const namespace = protobufObject("v1", "Namespace", "kube-system", {}, field(5, uid));
     for (let count = 0; count < writes; count += 1) await site.put([["/registry/namespaces/kube-system", namespace]]);
@@ -46,8 +32,6 @@ describe("a store that has a cluster's backup", function () {
     await bootstrap(owner, "first", 2);
     expectExit(await run(owner, "create"), 0);
     symlinkSync(owner.storeDirectory, other.storeDirectory);
-    await Promise.all([owner, other].map((site) => site.declareBackupStack(stackDirectory())));
-    expectExit(await runStack(owner), 0);
   });
   after(() => Promise.all([owner?.close(), other?.close()]));
 
@@ -56,14 +40,6 @@ describe("a store that has a cluster's backup", function () {
     expect(expectExit(await run(other, "create"), 3)).to.contain("different CA");
     expect(expectExit(await run(other, "verify"), 2)).to.contain("another cluster");
     expectExit(await run(owner, "verify"), 0);
-  });
-
-  it("refuses another cluster's backup stack, and passes verification only for its own", async () => {
-    const names = readdirSync(stackDirectory());
-    expect(expectExit(await runStack(other), 1)).to.contain("different CA");
-    expect(readdirSync(stackDirectory())).to.deep.equal(names);
-    expect(expectExit(await verifyStack(other), 2)).to.contain("another cluster");
-    expectExit(await verifyStack(owner), 0);
   });
 
   it("stores neither a backup nor a segment of the emptied member", async () => {
@@ -78,15 +54,9 @@ describe("a store that has a cluster's backup", function () {
     expect([(await closed)[0], stored()]).to.deep.equal([2, before]);
     expect(String(line)).to.contain("UID second");
   });
-
-  it("keeps the emptied member out of the backup stack's directory", async () => {
-    const names = makeDue();
-    expect(expectExit(await runStack(owner), 1)).to.contain("UID second");
-    expect(readdirSync(stackDirectory())).to.deep.equal(names);
-  });
 });
 
-describe("a backup stack's backup and a copy of snap/db", function () {
+describe("a backup and a copy of snap/db", function () {
   this.timeout(300_000);
   const etcd = useEtcd("3.5");
 
@@ -94,13 +64,15 @@ describe("a backup stack's backup and a copy of snap/db", function () {
     const site = await SingleMemberSite.open(etcd());
     try {
       const { project, cluster } = site;
-      const [directory, TMPDIR] = [join(project.folder, "stack"), join(project.folder, "encrypted disk_".repeat(8))];
+      const TMPDIR = join(project.folder, "encrypted disk_".repeat(8));
       mkdirSync(TMPDIR);
       for (let count = 0; count < 50; count += 1) await site.put([[`/key/${count % 20}`, "x".repeat(count * 100)]]);
-      await site.declareBackupStack(directory);
-      await project.succeed("up", "--stack", "backup", "--yes", "--skip-preview");
+      await project.succeed("backup", "create", "--stack", "site");
       await cluster.stop("cp-0");
-      for (const source of [["--store", directory], [join(cluster.member("cp-0").dataDirectory, "member/snap/db")]]) {
+      for (const source of [
+        ["--store", site.storeDirectory, "--identity", site.keyFile],
+        [join(cluster.member("cp-0").dataDirectory, "member/snap/db")],
+      ]) {
         const args = ["backup", "verify", ...source, "--restore", "--etcd", etcd().etcd];
         expect(expectExit(await project.start(args, { TMPDIR }).ended, 0)).to.contain("restored 20 keys");
       }

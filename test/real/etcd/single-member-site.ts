@@ -1,9 +1,9 @@
 // A project whose only node is this machine, with one real etcd member on loopback that serves clients over TLS.
 
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
-import { parse, stringify } from "yaml";
+import { stringify } from "yaml";
 import type { S3Declaration } from "../../../src/control-plane/backup-policy";
 import { freePort } from "../free-port";
 import { Authority } from "../lab/certificates";
@@ -88,21 +88,6 @@ export class SingleMemberSite {
       },
     };
     writeFileSync(join(this.project.folder, "stacks/Pulumi.site.yaml"), stringify({ config }));
-  }
-
-  /** Creates the backup stack "backup" for the same member. */
-  async declareBackupStack(directory: string): Promise<void> {
-    const { config: site } = parse(readFileSync(join(this.project.folder, "stacks/Pulumi.site.yaml"), "utf8"));
-    const config = {
-      "quorate:topology": "backup",
-      "quorate:nodes": site["quorate:nodes"],
-      "quorate:etcd": site["quorate:etcd"],
-      "quorate:directory": directory,
-      "quorate:keep": 1,
-      "quorate:pkiPaths": [this.file("authority")],
-    };
-    writeFileSync(join(this.project.folder, "stacks/Pulumi.backup.yaml"), stringify({ config }));
-    await this.project.succeed("stack", "init", "backup");
   }
 
   /** Writes keys through etcd's JSON gateway, in one transaction. */

@@ -2,9 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { pkiPlaces } from "../../../../src/backup/backup";
 import { renderPkiStep } from "../../../../src/certificates/text/step-command";
-import { etcdDeclarationSchema } from "../../../../src/etcd/declaration";
+import { etcdRunnerKinds } from "../../../../src/etcd/runners";
 import type { LabHost } from "../../lab/lab";
 
 const unit = "[Service]\nExecStart=/usr/local/bin/kubelet\n[Install]\nWantedBy=multi-user.target\n";
@@ -34,11 +33,9 @@ export async function loseControlPlane(host: LabHost): Promise<void> {
   await host.run("systemctl stop kubelet; rm -rf /etc/kubernetes /var/lib/kubelet");
 }
 
-/** Returns a host's certificate archive as a base64 tar.gz, created by the same step that ControlPlaneBackup uses. */
+/** Returns a host's certificate archive as a base64 tar.gz, created by the same step that a backup uses. */
 export async function packCertificates(host: LabHost): Promise<string> {
-  const member = { name: "etcd1", peerUrl: `https://${host.address}:2380`, clientUrl: `https://${host.address}:2379` };
-  const etcd = etcdDeclarationSchema.parse({ runner: { kind: "systemd" }, members: { [host.name]: member } });
-  const { paths, excluded } = pkiPlaces({ etcd });
+  const { paths, excluded } = etcdRunnerKinds.systemd.pki;
   const step = renderPkiStep({ kind: "collectPki", node: host.name, reason: "a backup", paths, excluded });
   await host.run("cat > /root/collect.sh", { input: step });
   return host.run("bash -c 'set -o pipefail; bash /root/collect.sh | base64 -w0; rm /root/collect.sh'");
