@@ -15,8 +15,8 @@ export const restoreReasons = {
     avoid: "The restore stops etcd and the API servers, so do not follow the advice for those symptoms first.",
   },
   "restore-none-unfinished": {
-    meaning: "`quorate restore --finish` or `--go-back` changes nothing, because no unfinished restore is recorded.",
-    cause: "Another operator has ended the restore, or its records are damaged or on nodes that do not answer.",
+    meaning: "`quorate restore --finish` or `--go-back` changes nothing, because no restore is unfinished.",
+    cause: "The cluster has served since the restore began, or its records are damaged or on nodes that do not answer.",
     act: "Run `quorate doctor`.",
   },
   "restore-ca-in-use": {

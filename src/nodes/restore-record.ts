@@ -33,6 +33,7 @@ export const restoreRecordSchema = z.object({
     .optional()
     .describe("The data from before the restore, and the highest revision seen in it. Absent if there was none."),
   isRollBack: z.boolean().describe("True if the operator has agreed to discard that data."),
+  wasDown: z.boolean().optional().describe("True once the restore has seen no cluster serve."),
 });
 
 export type RestoreRecord = z.infer<typeof restoreRecordSchema>;

@@ -98,8 +98,8 @@ describe("a restore", () => {
     expect(changes).to.deep.equal([]);
   });
 
-  it("refuses a directory that is older than a backup [guard: restore-directory-behind-backup]", async () => {
-    const session = sessionOf(wiped, { dataDir: "cp-0:/var/lib/etcd-old" });
+  async function expectRefusedForNewerBackup(options: Partial<RestoreOptions>) {
+    const session = sessionOf(wiped, options);
     const path = join(directory(), "newer");
     const record = recordAt("2026-03-02", { revision: 950 });
     const file = await putBackupFile(directoryStore(path), record.id, "snapshot.db", Readable.from(["data"]), []);
@@ -108,7 +108,13 @@ describe("a restore", () => {
     const site = { ...session.site, controlPlane: { ...controlPlane, backupPolicy } };
     await expectRejection(restoreBackup({ ...session, site } as RestoreSession), "blocked");
     expect(changes).to.deep.equal([]);
-  });
+  }
+
+  it("refuses a directory that is older than a backup [guard: restore-directory-behind-backup]", () =>
+    expectRefusedForNewerBackup({ dataDir: "cp-0:/var/lib/etcd-old" }));
+
+  it("is not finished if a backup is newer than all of its data [guard: resume-restore-behind-backup]", () =>
+    expectRefusedForNewerBackup({ finish: true }));
 
   it("refuses a snapshot of an empty etcd [guard: restore-empty-snapshot]", async () => {
     await expectRejection(openSnapshotAt(1, []), "input");

@@ -2,6 +2,8 @@
 // archives the files of every node. The caller stores the result.
 
 import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
+import { recordRestoreEnd } from "../../control-plane/converge/restore-record";
+import { observeSkippingHashes } from "../../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
@@ -46,11 +48,12 @@ export async function captureCluster(
 ): Promise<Captured> {
   const { controlPlane, nodes, clock, admission, snapshotFile, onProgress } = request;
   const past = knownPast(admission, clock.nowMs());
+  const observations = request.observations ?? (await observeSkippingHashes(controlPlane, nodes));
+  await recordRestoreEnd(observations, nodes);
   const snapshot = await identify(
     request,
-    await saveLiveSnapshot(controlPlane, nodes, snapshotFile, { ...request, past }),
+    await saveLiveSnapshot(controlPlane, nodes, snapshotFile, { ...request, past, observations }),
   );
-  const { observations } = snapshot;
   const views = observations.map(viewOf);
   const older = olderDataProblem(admission, snapshot, realEtcdOf(controlPlane), views, clock.nowMs());
   if (older !== undefined) throw blockedError(older.message, [], { hint: older.nextStep, risks: older.risks });

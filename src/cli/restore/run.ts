@@ -8,11 +8,12 @@ import { withRetiredNodes } from "../../control-plane/change-members";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { hasRestoredData } from "../../control-plane/plan/restore/request";
-import { findOpenRecord } from "../../control-plane/plan/restore/unfinished";
-import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
+import { findOpenRecord, highestRevisionOn } from "../../control-plane/plan/restore/unfinished";
+import { advice, bareKey, commandFor, declarationFile, quorate } from "../../core/advice";
 import { acceptedField } from "../../core/consent/ids";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { errorText, nextStepLine } from "../../core/finding-text";
+import { restoreNewestBackup } from "../../core/next-action";
 import { printable } from "../../core/printable";
 import { quoteWord } from "../../core/quote";
 import { findStack, withPassphrase } from "../../engine/stack";
@@ -43,7 +44,7 @@ import { type NamedRestore, nameRestore } from "../../runs/restore/naming";
 import { blockerOf, refusal } from "../../runs/restore/refusal";
 import { requireCopy } from "../../runs/restore/replaced-data";
 import { openSource, type RestoreData, requestedPoint, retryAdvice } from "../../runs/restore/source";
-import { type FoundSource, sourceToFinish, sourceToGoBack } from "../../runs/restore/unfinished";
+import { sourceToResume } from "../../runs/restore/unfinished";
 import { stackEngine } from "../../stack/choose-engine";
 import { findSite } from "../backup/site";
 import { openWithConsent } from "../backup/source-consents";
@@ -110,9 +111,7 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
       source = undefined;
       for (const name of readdirSync(directory.path)) rmSync(resolve(directory.path, name), { recursive: true });
       const observe = () => observeSkippingHashes(withRetiredNodes(site.controlPlane), nodes);
-      let found: FoundSource | undefined = {};
-      if (options.finish === true) found = await sourceToFinish(session, await observe());
-      if (options.goBack === true) found = await sourceToGoBack(session, await observe());
+      const found = isResuming(options) ? await sourceToResume(session, await observe()) : {};
       if (found === undefined) return undefined;
       const own = { ...session, options: { ...options, ...found, consents } };
       source = await openSource(own, point);
@@ -121,7 +120,8 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
     });
     const consented = { accept, ...acceptedField([...(options.accepted ?? []), ...accepted]) };
     const agreed = { ...session, options: { ...options, ...opened?.found, ...consented } };
-    if (opened === undefined) print("Going back: enough members still have their data, so they are started again", "");
+    if (opened === undefined)
+      print("Going back: the members still have their data, so what the restore has stopped is started again", "");
     result = await (opened === undefined ? restartOldCluster(agreed) : restoreFrom(agreed, opened));
   } catch (error) {
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;
@@ -138,6 +138,10 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
   }
   if (options.json === true) writeData(context.stdout, renderResult({ ...result, command: "restore" }));
   return result.exitCode;
+}
+
+function isResuming({ finish, goBack }: RestoreOptions): boolean {
+  return finish === true || goBack === true;
 }
 
 interface OpenedSource {
@@ -198,6 +202,14 @@ export async function restoreFrom(
     throw refusal("restore-source-behind", {
       message: `${options.dataDir} is at revision ${revision}, but a backup has revision ${stored}`,
       nextStep: advice`remove --data-dir to restore the newest backup; to use the directory anyway, copy it to this machine and run ${quorate("salvage")} on it`,
+    });
+  // The nodes may have lost the evidence of a repair, together with their data.
+  // guard: resume-restore-behind-backup
+  if (isResuming(options) && !isUnderWay && (stored ?? 0) > highestRevisionOn(observations))
+    throw refusal("restore-source-behind", {
+      message: `a backup has revision ${stored}, which is newer than all data of the unfinished restore`,
+      nextStep: advice`run ${commandFor(restoreNewestBackup)} to restore the newest backup`,
+      nextActions: [restoreNewestBackup],
     });
   if (options.dataDir !== undefined && !isUnderWay && source.kind === "snapshot")
     cautions.push(...(await compareWithPeers(session, options.dataDir, source.keys)));

@@ -44,7 +44,7 @@ export function acceptedText(risk: AcceptedRisk): string {
   return `${riskText(risk)} (${risk.id}, accepted by ${risk.by === "accept" ? "its ID" : risk.by})`;
 }
 
-function kindOfId(id: string): string | undefined {
+export function kindOfId(id: string): string | undefined {
   return /^([a-z][a-z0-9-]*)-[0-9a-f]{10}$/.exec(id)?.[1];
 }
 

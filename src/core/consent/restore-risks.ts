@@ -54,7 +54,7 @@ export const restoreRows: Rows = {
     ],
   },
   "repeat-restore": {
-    meaning: "A rollback repeats the restore that the serving cluster comes from, and discards every write since then.",
+    meaning: "A rollback repeats a restore that has ended, and discards every write since then.",
     facts: "the earlier restore",
     aliases: [],
   },

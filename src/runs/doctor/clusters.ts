@@ -16,7 +16,7 @@ import { checkRecoveryOnce, planOnce } from "../../control-plane/plan/planner";
 import { withoutRetired } from "../../control-plane/plan/propose/retirement";
 import { type RecoveryCheck, recoveryNotChecked } from "../../control-plane/plan/recoverability";
 import { withoutSymptomRemedies } from "../../control-plane/plan/report/remedies";
-import { damagedRecordKind, isWhole, restoreFindings } from "../../control-plane/plan/restore/unfinished";
+import { damagedRecordKind, restoreFindings } from "../../control-plane/plan/restore/resume";
 import { isWait } from "../../control-plane/step";
 import { type Service, serviceOf } from "../../control-plane/text/service";
 import { type Advice, advice, maskAdvice, quorate } from "../../core/advice";
@@ -164,7 +164,7 @@ async function examineUndeclared(
   const discovered = await observeUndeclaredNodes(nodes, wish, sign);
   const { controlPlane, observations, etcd, events } = discovered;
   const undeclared = advice`this stack does not declare etcd; run ${quorate("preview")} to see the setting to add`;
-  const recorded = restoreFindings(observations, ({ members }) => isWhole(observations, members.length));
+  const recorded = restoreFindings(observations);
   const isUnfinished = hasFault(recorded);
   const withoutDead = isOfStack || isUnfinished ? [] : await offersWithoutDead(nodes, observations);
   const offers = isOfStack || isUnfinished || withoutDead.length > 0 ? withoutDead : findRestoreOffers(discovered);

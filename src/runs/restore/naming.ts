@@ -4,11 +4,13 @@
 import { randomBytes } from "node:crypto";
 import { toMinute } from "../../certificates/fault-text";
 import { hasClusterOf } from "../../control-plane/plan/restore/recorded-data";
-import { findRestoreRecord } from "../../control-plane/plan/restore/unfinished";
-import { advice } from "../../core/advice";
+import { findRestoreRecord, standingOf } from "../../control-plane/plan/restore/unfinished";
+import { advice, quorate } from "../../core/advice";
+import { kindOfId } from "../../core/consent/ids";
 import { requireAccepted } from "../../core/consent/require";
 import { observedViews } from "../../etcd/assessment";
 import { viewOf } from "../../etcd/plan/assess/views";
+import { hasUsableData } from "../../etcd/plan/restore/held-data";
 import type { NodeObservation } from "../../nodes/observation";
 import type { RestoreRecord } from "../../nodes/restore-record";
 import { pendingRestoreName } from "../../stack/pending-restore";
@@ -20,11 +22,11 @@ import type { RestoreData } from "./source";
 export interface NamedRestore {
   readonly name: string;
   readonly isResumed: boolean;
-  /** Says that the cluster already comes from this source. */
+  /** Says that a restore of this source has already ended. */
   readonly alreadyDone?: string;
 }
 
-/** @throws RecoveryError "blocked" if a rollback would repeat the restore that the serving cluster comes from. */
+/** @throws RecoveryError "blocked" if a rollback would repeat a restore that has ended. */
 export function nameRestore(
   { stack, site, etcd, options }: RestoreSession & { readonly options: ConsentOptions },
   source: RestoreData,
@@ -39,20 +41,28 @@ export function nameRestore(
   }
   const { name } = record;
   const views = observedViews(observations.map(viewOf));
-  if (record.phase !== "ended") return { name, isResumed: true };
-  // A survivor's data has changed since.
-  if (!hasClusterOf(record, etcd, views) || source.kind === "survivor") return { name: fresh, isResumed: false };
-  const alreadyDone = `${record.operator} has already restored this source, at ${toMinute(record.startedAtSeconds)} UTC`;
+  if (standingOf(record, observations) === "open") return { name, isResumed: true };
+  // A survivor's data has changed since, and a restore that stopped while it prepared has changed nothing.
+  if (source.kind === "survivor" || record.phase === "preparing") return { name: fresh, isResumed: false };
+  const at = `at ${toMinute(record.startedAtSeconds)} UTC`;
+  const isRestored = hasClusterOf(record, etcd, views);
+  // The last restarts of a restore that was killed at its very end are still due.
+  if (isRestored && record.phase !== "ended") return { name, isResumed: true };
+  const alreadyDone = isRestored
+    ? `${record.operator} has already restored this source, ${at}`
+    : `${record.operator} began to restore this source ${at}, but the cluster has served without it since`;
   const summary = "restore the same source again, and discard the writes since its last restore";
+  // The command or its ID may be from before the repair.
+  const discards = options.rollBack === true || options.accept?.some((id) => kindOfId(id) === "discard-data");
   // guard: repeat-restore
-  if (options.rollBack === true && views.some((view) => view.etcd.read.kind === "seen"))
+  if (discards && views.some((view) => hasUsableData(view.etcd)))
     requireAccepted(
       sourceConsents(options),
       [{ kind: "repeat-restore", where: "", facts: { name }, summary }],
       (accept) =>
         refusal("restore-not-needed", {
-          message: `${alreadyDone}, and that cluster is serving`,
-          nextStep: advice`nothing is left to do; only to discard the writes since then, ${accept}`,
+          message: alreadyDone,
+          nextStep: advice`run ${quorate("doctor")} to see what the cluster needs; only to discard the writes since then, ${accept}`,
         }),
     );
   return { name: fresh, isResumed: false, alreadyDone };

@@ -1,12 +1,13 @@
 // Finds the sources of `quorate restore --finish` and `--go-back`. Both are on the nodes, so any machine can run these commands.
 
 import { join } from "node:path";
-import { canRestartOldCluster, oldMembers } from "../../control-plane/plan/restore/recorded-data";
-import { describeSource, findOpenRecord } from "../../control-plane/plan/restore/unfinished";
+import { oldMembers } from "../../control-plane/plan/restore/recorded-data";
+import { describeSource, resumeRestore } from "../../control-plane/plan/restore/resume";
+import { findOpenRecord } from "../../control-plane/plan/restore/unfinished";
 import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
-import { inputError } from "../../core/errors";
+import { inputError, invariantError } from "../../core/errors";
 import { majorityOf } from "../../core/majority";
-import { observedViews } from "../../etcd/assessment";
+import { type ObservedView, observedViews } from "../../etcd/assessment";
 import { answered, mayRun, revisionHeldBy } from "../../etcd/observation";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { isListedAt, resolveMember } from "../../etcd/settings";
@@ -19,22 +20,34 @@ import type { RestoreRequest, RestoreSession } from "./session";
 /** The options that name a source, and how to describe it. */
 export type FoundSource = Pick<RestoreRequest, "survivor" | "snapshot" | "title">;
 
-/** @throws RecoveryError "blocked" if the nodes have no intact record of an unfinished restore. */
-function requireOpenRecord(observations: readonly NodeObservation[]): RestoreRecord {
-  const record = findOpenRecord(observations);
-  if (record !== undefined) return record;
-  throw refusal("restore-none-unfinished", {
-    message: "no node that answers has an intact record of an unfinished restore",
-    nextStep: advice`run ${quorate("doctor")} to see what the cluster needs`,
-  });
+/**
+ * Returns undefined if the old members only need a start.
+ * @throws RecoveryError "blocked" if the nodes have no intact record of a restore that can go on in this way.
+ */
+export async function sourceToResume(
+  session: RestoreSession,
+  observations: readonly NodeObservation[],
+): Promise<FoundSource | undefined> {
+  const { options, etcd } = session;
+  const way = options.finish === true ? "finish" : "go-back";
+  // guard: go-back-with-declared-restore
+  if (way === "go-back" && etcd.restore !== undefined && etcd.restore.name === findOpenRecord(observations)?.name)
+    throw inputError("cannot go back while this restore is declared, because the next plan would continue it", {
+      hint: advice`remove ${bareKey("etcd.restore")} from ${declarationFile}, then run the same command again`,
+    });
+  const next = resumeRestore({ way, rollBack: options.rollBack }, etcd, observations);
+  if (next.kind === "refused") throw refusal(next.reason, next);
+  if (next.kind === "restart") return undefined;
+  const views = observedViews(observations.map(viewOf));
+  return way === "finish" ? sourceToFinish(session, next.record, views) : sourceToGoBack(session, next.record, views);
 }
 
 /** Downloads the snapshot that the restore has put on a node. */
-export async function sourceToFinish(
+async function sourceToFinish(
   { etcd, nodes, directory }: RestoreSession,
-  observations: readonly NodeObservation[],
+  record: RestoreRecord,
+  views: readonly ObservedView[],
 ): Promise<FoundSource> {
-  const record = requireOpenRecord(observations);
   const { source } = record;
   if (source.kind === "survivor") {
     // Another operator may have other names for the nodes.
@@ -44,7 +57,7 @@ export async function sourceToFinish(
   }
   const snapshot = join(directory, "unfinished.db");
   const problems: string[] = [];
-  for (const { node, etcd: seen } of observedViews(observations.map(viewOf))) {
+  for (const { node, etcd: seen } of views) {
     const copy = answered(seen.snapshots)?.files.find(({ sha256 }) => sha256 === source.sha256);
     const at = resolveMember(etcd, node);
     if (copy === undefined || at === undefined) continue;
@@ -60,25 +73,13 @@ export async function sourceToFinish(
   });
 }
 
-/** Returns undefined if enough members still have the old data, so that they only need a start. */
-export async function sourceToGoBack(
+async function sourceToGoBack(
   session: RestoreSession,
-  observations: readonly NodeObservation[],
-): Promise<FoundSource | undefined> {
-  const record = requireOpenRecord(observations);
+  record: RestoreRecord,
+  views: readonly ObservedView[],
+): Promise<FoundSource> {
   const { replaced, members } = record;
-  // guard: go-back-with-declared-restore
-  if (session.etcd.restore?.name === record.name)
-    throw inputError("cannot go back while this restore is declared, because the next plan would continue it", {
-      hint: advice`remove ${bareKey("etcd.restore")} from ${declarationFile}, then run the same command again`,
-    });
-  if (replaced === undefined)
-    throw refusal("restore-source-damaged", {
-      message: "cannot go back: no member had usable data before the restore",
-      nextStep: advice`run ${quorate("restore", "--finish")}, or restore another source`,
-    });
-  const views = observedViews(observations.map(viewOf));
-  if (canRestartOldCluster(record, views)) return undefined;
+  if (replaced === undefined) throw invariantError("the record names no data to go back to");
   // A restore stops every member before it moves any data.
   const [running] = oldMembers(record, views)
     .filter(({ etcd }) => mayRun(etcd))

@@ -1,18 +1,19 @@
 // The nodes' record of a restore: what it holds, who reports it, and when it ends.
 
 import { expect } from "chai";
-import { writeRestoreRecord } from "../../../src/control-plane/converge/restore-record";
+import { recordRestoreEnd, writeRestoreRecord } from "../../../src/control-plane/converge/restore-record";
 import { UndoneStops } from "../../../src/control-plane/converge/undone-stops";
 import { planOnce } from "../../../src/control-plane/plan/planner";
 import { noHistory } from "../../../src/control-plane/plan/propose/etcd";
 import { withRestore } from "../../../src/control-plane/plan/restore/request";
+import { resumeRestore } from "../../../src/control-plane/plan/restore/resume";
 import { idsRestoredUnder } from "../../../src/etcd/cluster-id";
 import { answered } from "../../../src/etcd/observation";
 import { renderEndpoints } from "../../../src/etcd/text/etcd-text";
 import { seen, unknown } from "../../../src/nodes/observation";
 import { parseRestoreRecord } from "../../../src/nodes/restore-record";
 import { nameRestore } from "../../../src/runs/restore/naming";
-import { sourceToGoBack } from "../../../src/runs/restore/unfinished";
+import { sourceToResume } from "../../../src/runs/restore/unfinished";
 import { advance } from "../../../src/simulator/advance";
 import { playEpisode } from "../../../src/simulator/episode/play";
 import { episodeSchema } from "../../../src/simulator/episode/script";
@@ -89,14 +90,82 @@ describe("the record of a restore", () => {
     expect(reported(plan(observe(allLost, { ageSeconds: 90_000 })))[0].severity).to.equal("note");
   });
 
-  it("repeats the consent to a rollback only for the data that it was given for", () => {
+  describe("of a rollback, held against the old cluster", () => {
     const lost = ["cp-1", "cp-2"].flatMap(lose);
-    const [{ etcd: own }] = observe(lost);
-    const { clusterId, revision } = answered(own.value.status);
-    const advised = (seenRevision) =>
-      reported(plan(observe(lost, { replaced: { clusterId, revision: seenRevision } })))[0].nextStep;
-    expect(advised(revision)).to.contain("--finish --roll-back");
-    expect(advised(revision - 1)).not.to.contain("--roll-back");
+    /** `writes` were accepted after the record's last change. */
+    function since(faults, { writes = 0, paused = undefined, ...more } = {}) {
+      const { clusterId, revision } = answered(observe(faults)[0].etcd.value.status);
+      const replaced = { clusterId, revision: revision - writes };
+      const observations = structuredClone(observe(faults, { replaced, ...more }));
+      for (const own of observations) own.etcd.value.service.isPaused = own.node === paused;
+      return observations;
+    }
+    const resumed = (observations, way = "finish", rollBack = true) => {
+      const next = resumeRestore({ way, rollBack }, etcd, observations);
+      return next.reason ?? next.kind;
+    };
+    const advised = (observations) => reported(plan(observations))[0]?.nextStep.match(/restore --[^`]+/g);
+
+    it("offers the newest data first, and repeats the consent only for the data that it was given for", () => {
+      const [back, finish] = ["restore --go-back", "restore --finish"];
+      expect(advised(since(lost, { paused: "cp-0" }))).to.deep.equal([back, `${finish} --roll-back`]);
+      expect(advised(since(lost, { paused: "cp-0", writes: 1 }))).to.deep.equal([back, finish]);
+      expect(advised(since(lost, { paused: "cp-0", isRollBack: false }))).to.deep.equal([finish, back]);
+    });
+
+    it("does not let --roll-back cover later writes [guard: finish-with-outdated-roll-back]", () => {
+      expect(resumed(since(lost, { paused: "cp-0" }))).to.equal("restore");
+      const later = since(lost, { paused: "cp-0", writes: 1 });
+      expect([resumed(later), resumed(later, "finish", false)]).to.deep.equal(["restore-unfinished", "restore"]);
+      expect(resumed(since([], { paused: "cp-2" })), "it never lost its quorum").to.equal("restore-unfinished");
+    });
+
+    it("has ended if that cluster serves, or has served and failed again [guard: resume-ended-restore]", () => {
+      for (const observations of [since([]), since(lost, { writes: 1 })]) {
+        expect(resumed(observations, "finish", false)).to.equal("restore-none-unfinished");
+        expect(resumed(observations, "go-back")).to.equal("restore-none-unfinished");
+        expect(advised(observations)).to.equal(undefined);
+        expect(plan(observations).restoreRecord.record.phase).to.equal("ended");
+      }
+    });
+
+    it("only starts the rest if a majority was started by hand [guard: finish-overtaken-restore]", () => {
+      const observations = since([], { paused: "cp-2", wasDown: true });
+      expect(resumed(observations, "finish", false)).to.equal("restore-none-unfinished");
+      expect(resumed(observations, "go-back")).to.equal("restart");
+      expect(advised(observations)).to.deep.equal(["restore --go-back"]);
+    });
+
+    it("stays open if an emptied cluster serves under the old ID", () => {
+      expect(resumed(since([], { writes: -1, wasDown: true }), "finish", false)).to.equal("restore");
+    });
+
+    it("does not run again from its declaration", () => {
+      const observations = since([], { writes: 1 });
+      const replacesClusters = [observations[0].etcd.value.status.value.clusterId];
+      const restore = { name: "night", source: { ...source, replacesClusters } };
+      const { steps, blockers } = plan(observations, { controlPlane: withRestore(controlPlane, restore) });
+      expect([steps, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["run-overtaken"]]);
+    });
+
+    it("does not run again from the first command without a new consent", () => {
+      const session = (options) => ({ site: { history: () => ({}) }, etcd, options });
+      for (const options of [{ rollBack: true }, { accept: ["discard-data-0123456789"] }])
+        expect(() => nameRestore(session(options), source, since([]))).to.throw("the cluster has served without it");
+    });
+
+    it("is ended on the nodes by a backup, unless a run holds a lock", async () => {
+      const phasesAfter = async (observations) => {
+        const phases = [];
+        await recordRestoreEnd(observations, { recordRestore: async (_, { phase }) => void phases.push(phase) });
+        return phases;
+      };
+      expect(await phasesAfter(since([]))).to.deep.equal(names.map(() => "ended"));
+      expect(await phasesAfter(since([], { paused: "cp-2" }))).to.deep.equal([]);
+      const locked = since([]);
+      locked[0].host.value.lock = { holder: "ops" };
+      expect(await phasesAfter(locked)).to.deep.equal([]);
+    });
   });
 
   it("ends once the cluster is whole, whoever has repaired it", () => {
@@ -159,12 +228,18 @@ describe("the record of a restore", () => {
   });
 
   it("does not go back to less than the old cluster had [guard: go-back-to-older-data]", async () => {
-    const refusal = await sourceToGoBack({ etcd, print: () => undefined }, observe(allLost, {})).catch(String);
+    const refusal = await sourceToResume(
+      { etcd, options: { goBack: true }, print: () => undefined },
+      observe(allLost, {}),
+    ).catch(String);
     expect(refusal).to.contain("the old cluster had reached revision 900");
   });
 
   it("does not go back while the restore is declared [guard: go-back-with-declared-restore]", async () => {
-    const refusal = await sourceToGoBack({ etcd: restoring.controlPlane.etcd }, observe(allLost, {})).catch(String);
+    const refusal = await sourceToResume(
+      { etcd: restoring.controlPlane.etcd, options: { goBack: true } },
+      observe(allLost, {}),
+    ).catch(String);
     expect(refusal).to.contain("while this restore is declared");
   });
 

@@ -30,6 +30,8 @@ export interface RestoreFacts extends RestoreInput {
   readonly chain: readonly EtcdStep[];
   /** True if etcd's data is still to be restored. */
   readonly restores: boolean;
+  /** True if an earlier plan of this run had steps of the restore. */
+  readonly hasBegun: boolean;
   /** Why the nodes do not need the restore. */
   readonly needless?: string | undefined;
 }

@@ -1,7 +1,7 @@
 // Decides which record of a restore the nodes must have, and adds it to each plan. The repair loop writes it before the plan's first step.
 
 import { isDeepStrictEqual } from "node:util";
-import { advice, quorate } from "../../../core/advice";
+import { advice, bareKey, inProject, quorate } from "../../../core/advice";
 import { knownFields } from "../../../core/known-fields";
 import { type ObservedView, observedViews } from "../../../etcd/assessment";
 import { restoredClusterIds } from "../../../etcd/cluster-id";
@@ -10,6 +10,7 @@ import { openedRestore } from "../../../etcd/declaration";
 import { answered, clusterHeldBy, revisionHeldBy } from "../../../etcd/observation";
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { hasUsableData } from "../../../etcd/plan/restore/held-data";
+import { editEtcd } from "../../../etcd/plan/restore/recovery-advice";
 import { type ObservedNode, valueIn } from "../../../nodes/observation";
 import { openedAt, type RestoreRecord, recordText } from "../../../nodes/restore-record";
 import type { Blocker, Plan } from "../../control-plane-plan";
@@ -18,7 +19,8 @@ import { type Hold, noHold } from "../holds/hold";
 import { IgnoredParts } from "../scope/ignored-parts";
 import type { RestoreFacts } from "./propose";
 import { hasRestoredData, plansRestore, type RestoreInput } from "./request";
-import { findRestoreRecord, isCurrent, isOfOtherEtcd, isWhole, restoreFindings, timeOn } from "./unfinished";
+import { restoreFindings } from "./resume";
+import { findOpenRecord, findRestoreRecord, isCurrent, isOfOtherEtcd, isWhole, standingOf, timeOn } from "./unfinished";
 
 export function withRestoreRecord(plan: Plan, facts: PassFacts, operator = "an operator"): Plan {
   const { controlPlane, observations, onlyNodes = [], restore: input } = facts;
@@ -30,6 +32,7 @@ export function withRestoreRecord(plan: Plan, facts: PassFacts, operator = "an o
   const isForeign = newest !== undefined && isOfOtherEtcd(newest, controlPlane);
   const last = isForeign ? undefined : newest;
   const isOver = isWhole(observations, Object.keys(etcd.members).length);
+  const hasEnded = last !== undefined && findOpenRecord(observations) === undefined;
   // A plan also has no steps if a node is unreachable, and the restore may go on once it is back.
   const allVote = plan.etcd?.assessment.members.every(({ state }) => state === "voting") === true;
   const isDone = isOver && allVote && plan.steps.length === 0;
@@ -51,7 +54,7 @@ export function withRestoreRecord(plan: Plan, facts: PassFacts, operator = "an o
   const restore = openedRestore(etcd);
   if (input !== undefined && restore !== undefined && isRestoring(plan, input, last)) {
     const own = last?.name === restore.name ? last : undefined;
-    const earlier = last !== undefined && last.phase !== "ended" && { openedAtSeconds: openedAt(last) };
+    const earlier = last !== undefined && !hasEnded && { openedAtSeconds: openedAt(last) };
     const begun = own ?? {
       operator: recordText(operator),
       startedAtSeconds: nowSeconds,
@@ -63,21 +66,32 @@ export function withRestoreRecord(plan: Plan, facts: PassFacts, operator = "an o
   }
   if (isForeign) return plan;
   if (isDone) return write(last && { ...last, phase: "ended" });
-  const found = input?.request === undefined ? restoreFindings(observations, () => isOver) : [];
+  // The next outage could destroy the evidence. A restore that is still declared is judged by `holdEndedRestore`.
+  if (hasEnded && last.name !== etcd.restore?.name) return write({ ...last, phase: "ended" });
+  const found = input?.request === undefined && !isOver ? restoreFindings(observations) : [];
   return { ...plan, notes: [...found, ...plan.notes] };
 }
 
-/** Stops a restore that another operator has ended. The locks cannot show that if every node has rebooted since. */
+/**
+ * Stops a restore that has ended without this run. The locks cannot show that if every node has rebooted since, or after a repair by hand.
+ * A run's own rollback begins on a whole cluster, so after its first step only the written phase counts.
+ */
 // guard: go-on-with-ended-restore
-export function holdEndedRestore(plan: Plan, { controlPlane, observations, restores }: RestoreFacts): Hold {
-  const { name, phase } = findRestoreRecord(observations) ?? {};
-  if (!restores || !plansRestore(plan) || phase !== "ended" || name !== controlPlane.etcd?.restore?.name) return noHold;
+export function holdEndedRestore(plan: Plan, { controlPlane, observations, restores, hasBegun }: RestoreFacts): Hold {
+  const record = findRestoreRecord(observations);
+  if (!restores || !plansRestore(plan) || record === undefined || record.name !== controlPlane.etcd?.restore?.name)
+    return noHold;
+  const isJudged = !hasBegun && record.phase !== "preparing";
+  if (isJudged ? standingOf(record, observations) === "open" : record.phase !== "ended") return noHold;
+  const declared = inProject(
+    advice`; remove a declared ${bareKey("etcd.restore")}, because a new restore needs a new name`,
+  );
   const blocker: Blocker = {
     reason: "run-overtaken",
     where: "etcd",
-    message: `stopped, because the restore ${name} has ended: the cluster has been whole since it began`,
-    nextStep: advice`ask the other operators, and run ${quorate("doctor")}; a new restore needs a new name`,
-    nextActions: [{ kind: "investigate" }],
+    message: `stopped, because the restore ${record.name} has ended: the cluster has served since it began`,
+    nextStep: advice`ask the other operators, and run ${quorate("doctor")}${declared}`,
+    nextActions: [{ kind: "investigate" }, editEtcd({ restore: undefined })],
   };
   return { steps: plan.steps, blockers: [blocker] };
 }
@@ -99,8 +113,8 @@ function describeRestore(
 ): Omit<RestoreRecord, "operator" | "startedAtSeconds" | "writtenAtSeconds"> {
   const views = observedViews(observations.map(viewOf));
   const own = last?.name === name ? last : undefined;
-  const isOpen = last !== undefined && last.phase !== "ended" && isCurrent(last, observations);
-  const open = own ?? (isOpen && !isWhole(observations, Object.keys(etcd.members).length) ? last : undefined);
+  const isOpen = last !== undefined && isCurrent(last, observations) && standingOf(last, observations) === "open";
+  const open = own ?? (isOpen ? last : undefined);
   const isDelivered =
     source.kind === "survivor" ||
     views.some((view) => answered(view.etcd.snapshots)?.files.some(({ sha256 }) => sha256 === source.sha256));
@@ -127,6 +141,7 @@ function describeRestore(
     revision: Math.max(...revisions.map((revision) => revision ?? 0)),
     ...knownFields({ replaced: replacedData(old, open?.replaced, open !== undefined && own === undefined) }),
     isRollBack: own?.isRollBack === true || (source.kind === "snapshot" && source.replacesClusters !== undefined),
+    wasDown: own?.wasDown === true || views.every((view) => view.etcd.read.kind !== "seen"),
   };
 }
 

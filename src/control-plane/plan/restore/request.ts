@@ -19,6 +19,7 @@ import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { History } from "../history";
 import { etcdInputOf } from "../propose/etcd";
+import { findRestoreRecord } from "./unfinished";
 
 /** What `quorate restore` asks for: etcd's data with the declared restore's files, or files alone. */
 export type RestoreRequest = "data" | "files";
@@ -95,7 +96,10 @@ export function notNeededBlocker(why: string, input: RestoreInput, consents: Con
   const risks = replacedData(members, restore).map(({ risk }) => nameRisk(risk));
   // The newest state in a journal changes from run to run, and the ID with it.
   const byFlag = doing({ ...same, rollBack: true }, "add --roll-back");
-  const consent = risks.length === 0 ? byFlag : advice`${acceptRisks(risks.map(({ id }) => id))}, or ${byFlag}`;
+  const byId = acceptRisks(risks.map(({ id }) => id));
+  // With --finish, the flag covers only the data that the first operator saw.
+  const isResumed = findRestoreRecord(input.observations)?.name === restore.name;
+  const consent = risks.length === 0 ? byFlag : isResumed ? byId : advice`${byId}, or ${byFlag}`;
   ways.push(advice`to bring back deleted objects, run ${quorate("undelete")}; to discard the current data, ${consent}`);
   return { ...blocker, nextStep: joinAdvice(ways, "; "), ...(risks.length > 0 && { risks }) };
 }

@@ -35,7 +35,8 @@ export class RestoreStage {
     if (needless !== undefined && request === undefined) return plan;
     const { chain = [] } = ofEtcd.etcd ?? {};
     const members = membersInput(input, given);
-    const facts = { ...input, chain, restores, needless, consents: members ? restoreConsents(members) : given };
+    const consents = members ? restoreConsents(members) : given;
+    const facts = { ...input, chain, restores, needless, hasBegun: this.isNeeded, consents };
     const planned = applyRestoreRules(proposeRestore(plan, facts), facts);
     this.isNeeded ||= planned.steps.some((step) => isEtcdStep(step) || step.kind === "deliverPki");
     const isResumed = request === "data" && !this.clients.hasRemembered && planned.steps.length > 0;

@@ -1,22 +1,21 @@
-// Reads the nodes' records of the last restore, and reports a restore that has not finished.
+// Reads the nodes' records of the last restore, and holds them against the cluster. A record says what was begun. A repair by hand
+// does not update it, so only the members show whether the restore is still open.
 
-import { toMinute } from "../../../certificates/fault-text";
-import { advice, commandFor, inProject, quorate } from "../../../core/advice";
-import { type Finding, fault, note } from "../../../core/finding";
-import { unfinishedRestoreCode } from "../../../core/next-step";
 import { type ObservedView, observedViews } from "../../../etcd/assessment";
-import { bootstrapClusterId, bootstrapMemberId, restoreToken } from "../../../etcd/cluster-id";
+import { bootstrapMemberId } from "../../../etcd/cluster-id";
 import { answered, clusterHeldBy, type EtcdObservation, revisionHeldBy } from "../../../etcd/observation";
 import { viewOf } from "../../../etcd/plan/assess/views";
+import { hasUsableData } from "../../../etcd/plan/restore/held-data";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { RestoreRecord } from "../../../nodes/restore-record";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { canRestartOldCluster, oldMembers } from "./recorded-data";
+import { oldMembers } from "./recorded-data";
 
-/** After this time, the cluster may have been repaired by hand and have failed again for another reason. */
+/** "overtaken": the cluster has served since, so no data may be replaced for this restore, but something is still stopped for it. */
+export type Standing = "open" | "overtaken" | "ended";
+
+/** After this time, the cluster may have been repaired by hand, and have lost every sign of that with its data. */
 const currentSeconds = 24 * 3600;
-
-export const damagedRecordKind = "restore-record-damaged";
 
 export function isCurrent({ writtenAtSeconds }: RestoreRecord, observations: readonly NodeObservation[]): boolean {
   return timeOn(observations) - writtenAtSeconds <= currentSeconds;
@@ -27,16 +26,75 @@ export function timeOn(observations: readonly NodeObservation[]): number {
   return Math.max(0, ...observations.map((own) => (own.kind === "observed" && valueIn(own.host)?.timeSeconds) || 0));
 }
 
-/** Returns the newest intact record. */
+/** Returns the newest intact record. Its phase may be out of date: see `standingOf`. */
 export function findRestoreRecord(observations: readonly NodeObservation[]): RestoreRecord | undefined {
   return observations
     .flatMap((node) => (node.kind === "observed" ? (valueIn(node.restore) ?? []) : []))
     .sort((a, b) => b.writtenAtSeconds - a.writtenAtSeconds)[0];
 }
 
+/** Returns the newest intact record, unless its restore has ended. */
 export function findOpenRecord(observations: readonly NodeObservation[]): RestoreRecord | undefined {
   const record = findRestoreRecord(observations);
-  return record?.phase === "ended" ? undefined : record;
+  return record === undefined || standingOf(record, observations) === "ended" ? undefined : record;
+}
+
+export function standingOf(record: RestoreRecord, observations: readonly NodeObservation[]): Standing {
+  if (record.phase === "ended") return "ended";
+  const members = observedViews(observations.map(viewOf)).map(({ etcd }) => etcd);
+  // A reboot can start an empty cluster while the data is archived, even under the old cluster ID.
+  const serving = members.filter((etcd) => serves(etcd) && hasUsableData(etcd) && !isBehind(record, etcd));
+  if (serving.length > 0 && isWhole(observations, record.members.length)) return "ended";
+  const isPaused = members.some(({ service }) => service.isPaused);
+  const isRestored = (etcd: EtcdObservation): boolean => record.phase === "joining" && !isOld(record, etcd);
+  if (members.some(serves)) {
+    // A rollback begins while the cluster serves, so that proves a repair only if the cluster was down in between.
+    if (record.wasDown !== true || serving.every(isRestored)) return "open";
+    return isPaused || !members.every(hasWriters) ? "overtaken" : "ended";
+  }
+  const isPastRecord = (etcd: EtcdObservation): boolean =>
+    isRestored(etcd) ? votersOf(etcd) >= record.members.length : isAhead(record, etcd);
+  // The record is written before each step, so the members that the restore has stopped can be ahead of it.
+  return !isPaused && members.filter(hasUsableData).some(isPastRecord) ? "ended" : "open";
+}
+
+/** Checks whether the nodes have no other data than the record knows. The first operator's consent covers only that. */
+export function isAsRecorded(record: RestoreRecord, views: readonly ObservedView[]): boolean {
+  const old = oldMembers(record, views);
+  const isUnchanged = ({ etcd }: ObservedView): boolean =>
+    !serves(etcd) && (revisionHeldBy(etcd) ?? Infinity) <= (record.replaced?.revision ?? 0);
+  const hasOtherData = views.some((view) => hasUsableData(view.etcd) && !old.includes(view));
+  return old.every(isUnchanged) && (record.phase === "joining" || !hasOtherData);
+}
+
+/** Returns the highest revision that the record or a member knows. */
+export function highestRevisionOn(observations: readonly NodeObservation[]): number {
+  const held = observedViews(observations.map(viewOf)).map(({ etcd }) => revisionHeldBy(etcd) ?? 0);
+  return Math.max(findRestoreRecord(observations)?.revision ?? 0, ...held);
+}
+
+function serves({ read }: EtcdObservation): boolean {
+  return read.kind === "seen";
+}
+
+function isOld({ replaced }: RestoreRecord, etcd: EtcdObservation): boolean {
+  return replaced !== undefined && clusterHeldBy(etcd) === replaced.clusterId;
+}
+
+function isBehind(record: RestoreRecord, etcd: EtcdObservation): boolean {
+  return isOld(record, etcd) && (revisionHeldBy(etcd) ?? Infinity) < (record.replaced?.revision ?? 0);
+}
+
+function isAhead(record: RestoreRecord, etcd: EtcdObservation): boolean {
+  return isOld(record, etcd) && (revisionHeldBy(etcd) ?? 0) > (record.replaced?.revision ?? 0);
+}
+
+function votersOf({ members, loggedMembers = [] }: EtcdObservation): number {
+  return (answered(members) ?? loggedMembers).filter(({ isLearner }) => isLearner !== true).length;
+}
+
+function hasWriters({ writers }: EtcdObservation): boolean {
+  return writers.every(({ isRunning }) => isRunning);
 }
 
 /** Checks whether the record is about another etcd on the same machines, such as the one for Events. */
@@ -51,10 +109,8 @@ export function isOfOtherEtcd({ members }: RestoreRecord, { etcd }: ControlPlane
  */
 export function isWhole(observations: readonly NodeObservation[], voters: number): boolean {
   const members = observedViews(observations.map(viewOf)).map(({ etcd }) => etcd);
-  const serving = members.filter(({ read }) => read.kind === "seen");
-  const isComplete = (etcd: EtcdObservation): boolean =>
-    (answered(etcd.members) ?? []).filter(({ isLearner }) => !isLearner).length >= voters &&
-    etcd.writers.every(({ isRunning }) => isRunning);
+  const serving = members.filter(serves);
+  const isComplete = (etcd: EtcdObservation): boolean => votersOf(etcd) >= voters && hasWriters(etcd);
   const isPaused = members.some(({ service }) => service.isPaused);
   return new Set(serving.map(clusterHeldBy)).size === 1 && serving.every(isComplete) && !isPaused;
 }
@@ -62,69 +118,4 @@ export function isWhole(observations: readonly NodeObservation[], voters: number
 /** Returns the recorded members, for the discovery of a cluster that not all of them have joined. */
 export function recordedMembers({ name: token, members }: RestoreRecord) {
   return members.map(({ name, peerUrl }) => ({ id: bootstrapMemberId(peerUrl, token), name, peerUrls: [peerUrl] }));
-}
-
-/** Returns the findings about the nodes' records. `isOver` says whether the cluster is whole. */
-export function restoreFindings(
-  observations: readonly NodeObservation[],
-  isOver: (record: RestoreRecord) => boolean,
-): readonly Finding[] {
-  const record = findOpenRecord(observations);
-  const observed = observations.filter((node) => node.kind === "observed");
-  const damaged = observed.flatMap(({ node, restore }) =>
-    restore?.kind === "unknown"
-      ? note(damagedRecordKind, node, restore.reason, {
-          nextStep:
-            "ask the other operators whether a restore is unfinished; the next repair of etcd replaces the record",
-        })
-      : [],
-  );
-  // The lock's own refusal names a restore that is still running.
-  const isRunning = observed.some(({ host }) => valueIn(host)?.lock !== undefined);
-  if (record === undefined || isRunning || isOver(record)) return damaged;
-  const begun = `at ${toMinute(record.startedAtSeconds)} UTC, ${record.operator} began to restore ${describeSource(record)}`;
-  const details = { about: "etcd", code: unfinishedRestoreCode, variant: record.phase };
-  if (record.phase === "preparing") {
-    const cause = `${begun}, and stopped before it had changed etcd's data`;
-    const nextStep = advice`if the restore is still needed, start it again with ${quorate("restore", "--help")}`;
-    return [note(unfinishedRestoreCode, "etcd", cause, { ...details, nextStep }), ...damaged];
-  }
-  const isRecent = isCurrent(record, observations);
-  const views = observedViews(observations.map(viewOf));
-  // The record is written before each step, so it can be one step behind.
-  const founded = record.members.map(({ peerUrl }) => bootstrapClusterId([peerUrl], restoreToken(record)));
-  const isJoining =
-    record.phase === "joining" || views.some(({ etcd }) => founded.some((id) => id === clusterHeldBy(etcd)));
-  const state = isJoining ? "a member has the restored data" : "no member has the restored data yet";
-  const ways = waysOut(isJoining ? { ...record, phase: "joining" } : record, views, isRecent);
-  const archives = views.flatMap(({ node, etcd }) => {
-    const own = etcd.data.archives?.find(({ clusterId }) => clusterId === record.replaced?.clusterId);
-    return own === undefined ? [] : `${node}:${own.path}`;
-  });
-  const found = (isRecent ? fault : note)(unfinishedRestoreCode, "etcd", `${begun}, and has not finished: ${state}`, {
-    ...details,
-    nextStep: isRecent ? ways : advice`ignore this if the cluster has worked since; otherwise, ${ways}`,
-    evidence: archives.length === 0 ? undefined : `the old data is archived in ${archives.join(", ")}`,
-  });
-  return [found, ...damaged];
-}
-
-export function describeSource({ source }: RestoreRecord): string {
-  return source.kind === "survivor" ? `the data on ${source.node}` : source.description;
-}
-
-/** The first operator's consent to a rollback does not cover writes that the old cluster has accepted since. */
-function waysOut(record: RestoreRecord, views: readonly ObservedView[], isRecent: boolean) {
-  const { replaced, isRollBack, phase } = record;
-  const old = oldMembers(record, views);
-  const isUnchanged = old.every(({ etcd }) => (revisionHeldBy(etcd) ?? Infinity) <= (replaced?.revision ?? 0));
-  const isAgreed = isRecent && isRollBack && old.length > 0 && isUnchanged;
-  const finish = commandFor({ kind: "restore", source: { kind: "finish" }, ...(isAgreed && { rollBack: true }) });
-  if (replaced === undefined) return advice`to finish the restore, run ${finish}`;
-  const back = commandFor({ kind: "restore", source: { kind: "go-back" } });
-  const cost = phase === "joining" ? ", which asks before it discards the writes since" : "";
-  const byUp = canRestartOldCluster(record, views)
-    ? inProject(advice`; without a declared restore, ${quorate("up")} goes back too`)
-    : "";
-  return advice`to finish the restore, run ${finish}; to go back to the data from before it, run ${back}${cost}${byUp}`;
 }
