@@ -4,6 +4,7 @@ import { isIPv6 } from "node:net";
 import { checkNames } from "../certificates/rules";
 import { hostOfUrl, includesUrl, isLoopbackHost, isSameHost, isWildcardHost, mayServe, withHost } from "../core/url";
 import { isMemberUrl } from "./declared-fields";
+import type { EtcdMember } from "./observation";
 
 interface KnownUrls {
   /** From the member list if the member is in it, and otherwise from --initial-advertise-peer-urls. */
@@ -50,6 +51,16 @@ function pickClientUrl(
     if (candidates.some(isPreferred)) candidates = candidates.filter(isPreferred);
   }
   return candidates[0];
+}
+
+/**
+ * Checks whether several members advertise the URL, which then belongs to a load balancer or a DNS name that may reach any of them.
+ * Some sites let each member advertise the URLs of all, so a member's own name or peer address is never shared.
+ */
+export function isSharedClientUrl(url: string, members: readonly EtcdMember[]): boolean {
+  const ownHosts = members.flatMap(({ name, peerUrls }) => [name, ...peerUrls.map(hostOf)]);
+  if (!isRemote(url) || ownHosts.some((host) => isSameHost(host, hostOf(url)))) return false;
+  return members.filter(({ clientUrls }) => includesUrl(clientUrls, url)).length > 1;
 }
 
 /** Checks whether the URL means the same machine on every node. */

@@ -6,7 +6,7 @@ import { hostOfUrl, includesUrl, isLoopbackHost, isSameHost, withHost } from "..
 import type { EtcdDeclaration, EtcdDeclarationInput } from "../../etcd/declaration";
 import { isMemberName } from "../../etcd/declared-fields";
 import { isSameId } from "../../etcd/member-id";
-import { pickMemberUrls } from "../../etcd/member-urls";
+import { isSharedClientUrl, pickMemberUrls } from "../../etcd/member-urls";
 import { answered, clusterHeldBy, type EtcdMember, type EtcdObservation } from "../../etcd/observation";
 import { intendedPods, type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { containerFlag } from "../../nodes/pod";
@@ -160,10 +160,9 @@ function byList({ hosts, views, installed, mayLeaveOut }: Site, list: readonly E
     const found = members.has(node) ? undefined : left().find(is);
     if (found !== undefined) members.set(node, found);
   };
-  for (const { node, etcd } of views) {
-    const own = answered(etcd.status)?.memberId ?? etcd.data.identity?.memberId;
-    claim(node, ({ id }) => id === own);
-  }
+  // The data comes first, because a load balancer may have sent the query to another member.
+  for (const { node, etcd } of views) claim(node, ({ id }) => id === etcd.data.identity?.memberId);
+  for (const { node, etcd } of views) claim(node, ({ id }) => id === answered(etcd.status)?.memberId);
   for (const [node, own] of Object.entries(hosts)) {
     const name = views.find((view) => view.node === node)?.etcd.definition.name ?? node;
     claim(node, (entry) => entry.name === name);
@@ -187,7 +186,10 @@ function byList({ hosts, views, installed, mayLeaveOut }: Site, list: readonly E
   const declared = [...members].map(([node, { name, peerUrls, clientUrls }]): readonly [string, MemberInput] => {
     const [peerUrl = ""] = peerUrls;
     const own = memberOf(ownOf(node));
-    const [clientUrl = own?.clientUrl ?? clientUrlOf(peerUrl, installed), ...others] = clientUrls;
+    const isOwn = (url: string) => !isSharedClientUrl(url, list);
+    const guess = clientUrlOf(peerUrl, installed);
+    const [clientUrl = own !== undefined && isOwn(own.clientUrl) ? own.clientUrl : guess, ...others] =
+      clientUrls.filter(isOwn);
     const urls = urlsOf({ peerUrls, clientUrls: [clientUrl, ...others] }, ownOf(node)) ?? { peerUrl, clientUrl };
     return [node, { name: name || own?.name || node, ...urls }];
   });

@@ -14,6 +14,7 @@ import {
   healthyViews,
   leaderless,
   type Membership,
+  memberOf,
   membership,
   nodeNames,
   peerUrl,
@@ -76,6 +77,18 @@ describe("planEtcd when a member's declared address", () => {
       for (const { node, state } of assessment.members)
         expect(state === "misrouted", `${node} is ${state}`).to.equal(nodes.includes(node));
     });
+
+  it("is advertised by several members: refuses a load balancer, also when it reaches the right member", () => {
+    const refusalsWith = (clientUrl: string) => {
+      const members = nodeNames(3).map((node) => memberOf(node, { clientUrls: [clientUrl] }));
+      const etcd = structuredClone(declare(3));
+      etcd.members["cp-1"].clientUrl = clientUrl;
+      const { blockers } = plan(healthyViews(membership(nodeNames(3), { members }), nodeNames(3)), { etcd });
+      return blockers.map(({ reason, where }) => `${where}: ${reason}`);
+    };
+    expect(refusalsWith("https://etcd.lab:2379")).to.deep.equal(["cp-1: etcd-endpoint-misrouted"]);
+    expect(refusalsWith("https://cp-1.lab:2379"), "its own host").to.deep.equal([]);
+  });
 
   it("is misrouted and another member is wiped: counts each member once, and removes none", () => {
     const seen = change(change(views, "cp-1", answeredAs("cp-0")), "cp-2", wiped);

@@ -5,6 +5,7 @@
 import { type EtcdNodeView, observedViews } from "../../assessment";
 import type { EtcdDeclaration } from "../../declaration";
 import { isSameId } from "../../member-id";
+import { isSharedClientUrl } from "../../member-urls";
 import { answered, type EtcdDataIdentity, type EtcdObservation, type EtcdStatus } from "../../observation";
 import { type EtcdMemberSettings, isListedAt, resolveMembers } from "../../settings";
 
@@ -28,13 +29,22 @@ export function discardMisroutedAnswers(
   });
   return views.map((view) => {
     const responder = responders.find(({ own }) => own.node === view.node);
-    const otherMember = responder && describeOtherMember(responder, responders, settings, views);
-    if (view.kind !== "observed" || responder === undefined || otherMember === undefined) return view;
-    const message = `${responder.own.clientUrl}, declared for ${view.node}, responds as ${otherMember}`;
+    const route = responder && describeWrongRoute(responder, responders, settings, views);
+    if (view.kind !== "observed" || responder === undefined || route === undefined) return view;
+    const message = `${responder.own.clientUrl}, declared for ${view.node}, ${route}`;
     const failed = { kind: "failed", failure: "misrouted", message } as const;
     const answers = { status: failed, members: failed, alarms: failed, read: failed, keyCount: failed, hash: failed };
     return { ...view, etcd: { ...view.etcd, ...answers } };
   });
+}
+
+function describeWrongRoute(...given: Parameters<typeof describeOtherMember>): string | undefined {
+  const other = describeOtherMember(...given);
+  if (other !== undefined) return `responds as ${other}`;
+  // This response came from the right member by chance. The next connection may carry a snapshot or a defragmentation to another.
+  const [{ own, etcd }] = given;
+  const isShared = isSharedClientUrl(own.clientUrl, answered(etcd.members) ?? []);
+  return isShared ? "is advertised by several members, and may reach any of them" : undefined;
 }
 
 /** Describes the member that responded, or returns undefined if it is the node's own member. */
