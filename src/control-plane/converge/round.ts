@@ -45,17 +45,14 @@ export interface ConvergeResult {
   readonly isCancelled: boolean;
 }
 
-/**
- * Observes all declared nodes in parallel and returns the observations sorted by name. Read-only callers can pass recent observations
- * as `justSeen`, so that nodes that were unreachable are not tried again. Diagnostics include the API checks.
- */
-export async function observeAll(
+/** Observes all declared nodes in parallel and returns the observations sorted by name. */
+function observeEach(
   controlPlane: ControlPlaneDeclaration,
   nodes: Pick<NodeAccess, "observe" | "checkApi">,
   wish?: ObserveOptions,
   justSeen: readonly NodeObservation[] = [],
 ): Promise<readonly NodeObservation[]> {
-  const observations = await Promise.all(
+  return Promise.all(
     Object.keys(controlPlane.nodes)
       .sort()
       .map(
@@ -63,16 +60,29 @@ export async function observeAll(
           justSeen.find((recent) => recent.node === node && recent.kind === "unreachable") ?? nodes.observe(node, wish),
       ),
   );
+}
+
+/**
+ * Observes all declared nodes. Read-only callers can pass recent observations as `justSeen`, so that nodes that were unreachable are not
+ * tried again. Diagnostics include the API checks. If etcd's data hashes were left out, but an alarm or quarantined data cannot be judged
+ * without them, the nodes are observed again with them.
+ */
+export async function observeAll(
+  ...[controlPlane, nodes, wish, justSeen]: Parameters<typeof observeEach>
+): Promise<readonly NodeObservation[]> {
+  let observations = await observeEach(controlPlane, nodes, wish, justSeen);
+  if (lacksHashes(observations) && needsHashes(observations)) {
+    const sections = { ...wish?.sections, "etcd-hash": "read" } as const;
+    observations = await observeEach(controlPlane, nodes, { ...wish, sections }, observations);
+  }
   return wish?.withClues === true ? withApiChecks(observations, nodes) : observations;
 }
 
-/** Like `observeAll`, but reads etcd's data hashes only if an alarm or quarantined data cannot be judged without them. */
-export async function observeSkippingHashes(
+/** Like `observeAll`, but reads etcd's data hashes only if they are needed. */
+export function observeSkippingHashes(
   ...[controlPlane, nodes, wish, justSeen]: Parameters<typeof observeAll>
 ): Promise<readonly NodeObservation[]> {
-  const observations = await observeAll(controlPlane, nodes, withoutHash(wish), justSeen);
-  const isEnough = !lacksHashes(observations) || !needsHashes(observations);
-  return isEnough ? observations : observeAll(controlPlane, nodes, wish, observations);
+  return observeAll(controlPlane, nodes, withoutHash(wish), justSeen);
 }
 
 /** Applies one step. A snapshot step transfers data to or from the step's local file. */
@@ -151,7 +161,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
     observe: () => {
       settling.noteObservation();
       return diagnostics.observe(() =>
-        freshness.observe((sections) => observeAll(withRetiredNodes(controlPlane), { observe }, { sections })),
+        freshness.observe((sections) => observeEach(withRetiredNodes(controlPlane), { observe }, { sections })),
       );
     },
     plan: async (seen: readonly NodeObservation[]) => {

@@ -1,14 +1,26 @@
-// A quarantined member counts as healthy again only after its hash matches a peer's hash at the same revision.
+// A quarantined member is replaced. While the cluster needs it, it counts only if its hash matches a peer's at the same revision.
 
 import { expect } from "chai";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdHash } from "../../../src/etcd/observation";
 import { assessEtcd } from "../../../src/etcd/plan/assess";
 import { compareHashes } from "../../../src/etcd/plan/assess/corruption";
-import { change, data, declare, fields, healthyViews, membership, nodeNames, noHistory, status } from "./builders";
+import {
+  change,
+  data,
+  declare,
+  fields,
+  healthyViews,
+  membership,
+  nodeNames,
+  noHistory,
+  status,
+  stopped,
+} from "./builders";
 
 const nodes = nodeNames(3);
 const three = healthyViews(membership(nodes), nodes);
+const oneDown = change(three, "cp-1", stopped);
 const hash = (value: string, revision = 1000, more: Partial<EtcdHash> = {}) =>
   fields({ hash: { kind: "seen", value: { hash: value, revision, compactRevision: 900, ...more } } });
 const quarantined = data({ isQuarantined: true });
@@ -34,17 +46,22 @@ interface Case {
 const cases: readonly Case[] = [
   {
     title: "keeps the quarantine if the member's hash is for a different revision than its peers' hashes",
-    views: change(three, "cp-2", quarantined, ...lagging),
+    views: change(oneDown, "cp-2", quarantined, ...lagging),
     want: ["minority-lost", "quarantined"],
   },
   {
     title: "keeps the quarantine if the member's hash could not be read",
-    views: change(three, "cp-2", quarantined, fields({ hash: { kind: "failed", failure: "no-answer", message: "" } })),
+    views: change(
+      oneDown,
+      "cp-2",
+      quarantined,
+      fields({ hash: { kind: "failed", failure: "no-answer", message: "" } }),
+    ),
     want: ["minority-lost", "quarantined"],
   },
   {
     title: "keeps the quarantine if the hashes match only at an earlier revision",
-    views: change(withEarlier(["8", "8", "8"]), "cp-2", quarantined),
+    views: change(change(withEarlier(["8", "8", "8"]), "cp-2", quarantined), "cp-1", stopped),
     want: ["minority-lost", "quarantined"],
   },
   {
@@ -53,9 +70,14 @@ const cases: readonly Case[] = [
     want: ["minority-lost", "quarantined"],
   },
   {
-    title: "lifts the quarantine once the hash matches a peer's at the same revision",
+    title: "keeps the quarantine despite equal hashes if the other voters can do without the member",
     views: change(three, "cp-2", quarantined),
-    want: ["healthy", "voting"],
+    want: ["minority-lost", "quarantined"],
+  },
+  {
+    title: "counts the member while another is down, if its hash matches a peer's at the same revision",
+    views: change(oneDown, "cp-2", quarantined),
+    want: ["minority-lost", "voting"],
   },
   {
     title: "trusts the member that is not quarantined if two hashes differ and the third is missing",

@@ -11,6 +11,7 @@ import {
   type EtcdNodeView,
   type EtcdQuorum,
   type HashComparison,
+  type ObservedView,
   observedViews,
 } from "../../assessment";
 import { type EtcdDeclaration, isListedForReplacement } from "../../declaration";
@@ -51,7 +52,7 @@ export function assessEtcd(
   const minimumRevision = minimumRevisionOf(etcd, history);
   const membership = quorum === undefined ? findMembership(etcd, views, history) : undefined;
   const knownUrls = membership && knownPeerUrls(etcd, observedViews(views), membership, history, minimumRevision);
-  const sound = hashes?.sound ?? [];
+  const sound = quorum !== undefined && canReplaceQuarantined(quorum, peers) ? [] : (hashes?.sound ?? []);
   const members = settings.map((member) => {
     const judged = judgeMember(member, { settings, views, quorum, corrupt, sound, peers, knownUrls });
     return blameDefinition(
@@ -83,6 +84,15 @@ export function assessEtcd(
           membership ?? findMembership(etcd, views, history),
         );
   return { ...allowForTimeouts(etcd, views, { clusterState, members }), quorum, strays };
+}
+
+/**
+ * Checks whether the other voters can do without the quarantined one. Its replacement is then finished even if its hash matches theirs,
+ * because the mark stays: once the member stops, it is neither started nor offered as a survivor.
+ */
+function canReplaceQuarantined({ members }: EtcdQuorum, voting: readonly ObservedView[]): boolean {
+  const trusted = voting.filter(({ etcd }) => !etcd.data.isQuarantined);
+  return members.length >= 3 && trusted.length === members.length - 1;
 }
 
 /** Marks a member of a cluster that a rollback discards. A member with a fault of its own keeps its state, and so its blockers. */
