@@ -16,6 +16,8 @@ const createdAtSeconds = z
   .optional()
   .describe("When the cluster started empty. Absent if the WAL starts at a snapshot, or its first file was purged.");
 
+export const noWalHeader = "its newest file has no valid header";
+
 /** Fields of the observation of a member's data. */
 export const storageFields = {
   walDirectory: z.string().optional().describe("Absent if the write-ahead log is in its default place."),
@@ -42,6 +44,7 @@ export const storageFields = {
     .describe(
       "The creation time and the inode generation of the WAL's directory or, without both, when the member directory was modified.",
     ),
+  logDamage: z.string().optional().describe("Why the WAL cannot be read. Absent: no damage was found."),
   isLogPurged: z.boolean().optional().describe("True if etcd has purged the first file of its WAL."),
   others: z
     .array(

@@ -3,7 +3,6 @@
 import { advice, quorate } from "../../core/advice";
 import { dataFaultPattern, isEnvironmentFault } from "../../nodes/etcd/log";
 import type { Cause } from "../cause";
-import type { NodeFacts } from "../node-facts";
 import { dataDirectoryOf, isOnlyMember, matchExitError, memberOf } from "./member";
 
 export const etcdDataDamaged: Cause = {
@@ -19,8 +18,10 @@ export const etcdDataDamaged: Cause = {
   find: (node, peers) => {
     const error = matchExitError(node, dataFaultPattern);
     const logged = error === undefined || isEnvironmentFault(error.match.input) ? undefined : error;
-    // A damaged page may leave only a stack trace in the log. The probe also opens the database of a stopped member itself.
-    const damage = logged?.match[1] ?? memberOf(node)?.data.damage ?? unreadableLog(node);
+    // Damaged files may leave only a stack trace in the log, so the probe also reads them itself.
+    const { data, status } = memberOf(node) ?? {};
+    const ofLog = status?.kind === "failed" && data?.logDamage ? `write-ahead log: ${data.logDamage}` : undefined;
+    const damage = logged?.match[1] ?? data?.damage ?? ofLog;
     if (damage === undefined) return [];
     return [
       {
@@ -34,11 +35,3 @@ export const etcdDataDamaged: Cause = {
     ];
   },
 };
-
-/** etcd 3.7 crashes without a message about its data if the start of its write-ahead log is empty or zeroed. */
-function unreadableLog(node: NodeFacts): string | undefined {
-  const data = memberOf(node)?.data;
-  const hasNoHeader = data?.state === "present" && data.identity === undefined;
-  if (!hasNoHeader || matchExitError(node, /panic: runtime error/) === undefined) return undefined;
-  return "its write-ahead log has no valid header, and etcd crashes when it reads the log";
-}

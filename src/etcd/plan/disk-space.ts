@@ -75,7 +75,7 @@ function walSpaceBlocker(planning: Planning, node: string): EtcdBlocker | undefi
 }
 
 /** Returns a blocker if the snapshot for a restore cannot be stored on the node. */
-export function snapshotSpaceBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
+export function snapshotSpaceBlocker(planning: Planning, node: string, bytes: number): EtcdBlocker | undefined {
   const etcd = etcdOf(planning, node);
   const snapshots = answered(etcd?.snapshots);
   const { freeBytes } = disksFor(etcd, "snapshots")[0] ?? snapshots ?? {};
@@ -89,7 +89,7 @@ export function snapshotSpaceBlocker(planning: Planning, node: string): EtcdBloc
       `cannot store the snapshot to restore on ${node}: ${snapshots.unsafe}`,
       `make ${snapshotDirectory} a directory of root with mode 0700, or declare another etcd.snapshotDirectory`,
     );
-  const neededBytes = diskSpaceForDatabase(databaseBytes(planning));
+  const neededBytes = diskSpaceForDatabase(bytes);
   const unwritable = diskObstacle(etcd, ["snapshots"]);
   if (unwritable === undefined && freeBytes >= neededBytes) return undefined;
   const shortage = `${formatMegabytes(neededBytes)} needed in ${snapshotDirectory}, ${formatMegabytes(freeBytes)} free`;

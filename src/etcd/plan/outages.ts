@@ -4,7 +4,7 @@
 import type { EtcdQuorum } from "../assessment";
 import type { EtcdRestore } from "../declaration";
 import { isSameId } from "../member-id";
-import { answered, type EtcdAnswer, type EtcdObservation, type FailedAnswer } from "../observation";
+import { answered, type EtcdAnswer, type EtcdObservation, type FailedAnswer, revisionHeldBy } from "../observation";
 import type { EtcdPlanInput } from "../planning";
 import { recordOf } from "./assess/cluster-identity";
 
@@ -54,6 +54,24 @@ export function withQuorumLost(input: EtcdPlanInput): EtcdPlanInput {
 /** Returns the input after the data of all members was damaged. */
 export function withAllDataLost(input: EtcdPlanInput): EtcdPlanInput {
   return changeMembers(input, damaged);
+}
+
+/** Returns the input after these members were stopped and paused. Their files then show what their endpoints have shown so far. */
+export function withMembersStopped(input: EtcdPlanInput, nodes: readonly string[]): EtcdPlanInput {
+  return changeMembers(input, (member, node) => {
+    if (!nodes.includes(node)) return member;
+    const { status, members, keyCount, data } = member;
+    const isToolBroken = status.kind === "failed" && ["tool-missing", "garbage"].includes(status.failure);
+    const revision = revisionHeldBy(member);
+    const totalKeys = answered(keyCount) ?? data.offline?.totalKeys ?? 1;
+    return {
+      ...damaged(member),
+      ...(isToolBroken && { status }),
+      loggedMembers: answered(members) ?? member.loggedMembers,
+      data: { ...data, offline: revision === undefined ? undefined : { revision, totalKeys } },
+      service: { state: "stopped", isPaused: true, hasProcess: false, detail: "" },
+    };
+  });
 }
 
 /** Returns the opt-in that the operator would give during the outage. */

@@ -69,7 +69,8 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
   const { input, assessment } = planning;
   const { clusterState, quorum } = assessment;
   const planned = withLastCopyRescue(planning, planMembers(planning));
-  const runnable = requireAccess(planning, requireTools(planning, withFailedStarts(planning, planned)));
+  const withTools = planned.isRestoring === true ? requireRestoreTools : requireTools;
+  const runnable = requireAccess(planning, withTools(planning, withFailedStarts(planning, planned)));
   const part = withTimeoutBlockers(planning, runnable);
   // A timeout in the middle of a restore must not let the API servers start.
   const mayBeRestoring = quorum === undefined && clusterState.kind === "timed-out" && input.etcd.restore !== undefined;

@@ -32,9 +32,11 @@ export function requireTools(planning: Planning, part: PlanPart): PlanPart {
   return withToolBlockers(planning, part, users, grows);
 }
 
-/** Checks the tools for a restore even if it has no steps yet, so that all of its blockers are reported together. */
+/**
+ * Checks the tools for a restore whose later steps are not planned yet: it is refused, or must first stop members to read their revisions.
+ */
 export function requireRestoreTools(planning: Planning, part: PlanPart): PlanPart {
-  if (part.blockers.length === 0) return requireTools(planning, part);
+  if (part.steps.some(({ kind }) => kind !== "etcdStopMember")) return requireTools(planning, part);
   return withToolBlockers(planning, part, [...keptMembers(planning), ...(planning.input.separateWriters ?? [])], true);
 }
 

@@ -20,6 +20,7 @@ import { retiredForkBlockers } from "./members/uncounted-retired";
 import { type PlanPart, refuse } from "./plan-part";
 import { memberListBlocker, startBlocker } from "./preflight";
 import { restoreQuorum } from "./restore";
+import { blockersOnceStopped } from "./restore/foresee";
 import { findUncountedCluster } from "./restore/fork-advice";
 import { isRestoredData, restoreGoal } from "./restore/goal";
 import {
@@ -94,7 +95,9 @@ const uncounted = ["unreachable", "moved", "certificates", "tool-failure"] as co
 
 function planRestore(planning: Planning, restore: EtcdRestore): MembersPlan {
   const part = restoreQuorum(planning, restore);
-  return { ...part, isRestoring: part.steps.length > 0 };
+  if (part.steps.length === 0) return part;
+  const later = blockersOnceStopped(planning, restoreGoal(planning, restore));
+  return later.length > 0 ? refuse(...later) : { ...part, isRestoring: true };
 }
 
 /** Plans the declared restore, unless the restored cluster is already serving. A finished restore must not run again for a later fork. */

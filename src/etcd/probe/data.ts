@@ -7,6 +7,7 @@ import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../core/pr
 import type { EtcdDataObservation } from "../../nodes/observation";
 import { isSameId, parseHexId } from "../member-id";
 import type { EtcdData } from "../observation";
+import { noWalHeader } from "../storage-observation";
 import { parseDisks } from "./disks";
 import { readJsonLine, snapshotStatus } from "./json-reader";
 import { peerUrlsInChanges } from "./logged-members";
@@ -88,6 +89,9 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
   const identity = parseWalHead(head);
   const offline = readJsonLine(textsAt("offline")[0] ?? "", snapshotStatus);
   const damage = textsAt("damage")[0]?.trim();
+  // etcd writes a file's header before it gives the file its name. An empty head may be a failed call, and proves nothing.
+  const lacksHeader = head !== "" && identity === undefined;
+  const logDamage = textsAt("wal-damage")[0]?.trim() || (lacksHeader ? noWalHeader : undefined);
   const needsDetail = state === "unknown" || state === "incomplete";
   return {
     directory,
@@ -117,6 +121,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       offline,
       compactRevision: parseCompaction(records),
       damage: offline === undefined && damage !== "" ? damage : undefined,
+      logDamage,
       clusterVersion: /^3\.[0-9]+\.0$/.exec(valuesOf(records, "cluster-version")[0]?.[0] ?? "")?.[0],
       images: valuesOf(records, "images").map(([names]) => linesOf(names))[0],
       logPeerUrls: textsAt("wal-changes").map(peerUrlsInChanges)[0],

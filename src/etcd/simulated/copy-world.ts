@@ -247,6 +247,7 @@ function dataOf(
   // For unobserved data, rely on the peers' member list.
   if (state === "unknown") return unseenData(copy, main);
   if (state === "incomplete" && copy.state?.state !== "wiped-running") return { kind: "damaged" };
+  if (identity === undefined && state === "present") return { kind: "damaged" };
   if (state === "member-directory-only") return { kind: "member-directory" };
   if (found === undefined || identity === undefined) return { kind: "none" };
   if (state !== "present" && !etcd.data.isDeletedUnderProcess) return { kind: "none" };
@@ -261,7 +262,7 @@ function dataOf(
 
 function damageOf({ data }: EtcdObservation, member: AssessedMember | undefined): Pick<MemberData, "damage"> {
   if (data.damage !== undefined) return { damage: "database" };
-  return member?.state === "crash-looping" ? { damage: "log" } : {};
+  return member?.state === "crash-looping" || data.logDamage !== undefined ? { damage: "log" } : {};
 }
 
 function certificatesOf(copy: Copied): EtcdWorldNode["certificates"] {

@@ -18,6 +18,7 @@ import type {
   FailedAnswer,
 } from "../observation";
 import { etcdRunnerKinds } from "../runners";
+import { noWalHeader } from "../storage-observation";
 import { damageMessages } from "../world/damage";
 import { databaseBytes, freeBytesOn, freeBytesOnParentDisk } from "../world/disk-space";
 import {
@@ -219,7 +220,9 @@ export function observeData(world: EtcdWorld, node: EtcdWorldNode): EtcdObservat
   return {
     ...base,
     state: "present",
-    ...(data.lacksWalHeader ? {} : { identity: { clusterId: group?.clusterId ?? memberId, memberId } }),
+    ...(data.lacksWalHeader
+      ? { logDamage: noWalHeader }
+      : { identity: { clusterId: group?.clusterId ?? memberId, memberId } }),
     isQuarantined: !data.lacksWalHeader && node.quarantined.includes(memberId),
     ...(hasProcess(node) ? {} : offline),
   };

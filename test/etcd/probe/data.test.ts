@@ -67,6 +67,19 @@ describe("parseMemberData", () => {
     for (const broken of ["", "AAAA", Buffer.alloc(64, 0xff).toString("base64")])
       expect(parseMemberData(toolOutput(`${directory("present")}wal-head ${broken}\n`)).identity).to.equal(undefined);
   });
+
+  it("reports a WAL as damaged if its header is overwritten, zeroed or cut short, or if the probe names a read error", () => {
+    const damageIn = (lines: string) => parseMemberData(toolOutput(`${directory("present")}${lines}`)).logDamage;
+    for (const bytes of [Buffer.alloc(512, 0xa7), Buffer.alloc(512), Buffer.from(head, "base64").subarray(0, 10)])
+      expect(damageIn(`wal-head ${bytes.toString("base64")}\n`)).to.match(/\S/);
+    const error = "cat: 0.wal: Input/output error";
+    expect(damageIn(`wal-head ${head}\n${sectionLine("wal-damage", error)}`)).to.equal(error);
+  });
+
+  it("reports no damage if the call that reads the WAL's header printed nothing", () => {
+    const text = `${directory("present")}wal-head \n${sectionLine("wal-damage", "")}`;
+    expect(parseMemberData(toolOutput(text))).not.to.have.any.keys("identity", "logDamage");
+  });
 });
 
 describe("parseEtcdData", () => {

@@ -284,9 +284,8 @@ describe("etcd's damaged data", () => {
   it("is blamed for a crash only if the write-ahead log has no header", () => {
     const logTail = ["panic: runtime error: invalid memory address or nil pointer dereference"];
     expect(placesOf(alone({ logTail }))).to.be.empty;
-    expect(causesIn(alone({ logTail, data: { ...crashing.data, identity: undefined } }))[0]?.cause).to.contain(
-      "header",
-    );
+    const data = { ...crashing.data, identity: undefined, logDamage: "no valid header" };
+    expect(causesIn(alone({ logTail, data }))[0]?.cause).to.contain("header");
   });
 
   it("leads to a restore, and to no deletion, if there is no other member", () => {

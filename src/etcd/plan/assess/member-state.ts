@@ -3,14 +3,7 @@
 
 import { isRoutineLine } from "../../../core/last-error";
 import { includesUrl } from "../../../core/url";
-import type {
-  AssessedMember,
-  EtcdMemberState,
-  EtcdNodeView,
-  EtcdQuorum,
-  ObservedView,
-  StartFailure,
-} from "../../assessment";
+import type { AssessedMember, EtcdMemberState, EtcdNodeView, EtcdQuorum, ObservedView } from "../../assessment";
 import { isRejectedAsLearner } from "../../login";
 import { isSameId } from "../../member-id";
 import { answered, type EtcdMember, type EtcdObservation, type EtcdStatus, type FailedAnswer } from "../../observation";
@@ -20,21 +13,15 @@ import { isUnseen, unobservedParts } from "./completeness";
 import { foreignCaFaults } from "./foreign-ca";
 import { entryOf, findElsewhere, listsSameMembers, unobservedStates } from "./listing";
 import { hasNoDataInUse } from "./moved-data";
-import { findStartFailure } from "./start-failure";
-import { isLongRunning, withTimeouts } from "./timeouts";
+import { findDamage, judgeFailedStart, restartsMax } from "./start-failure";
+import { withTimeouts } from "./timeouts";
 
-/** This many restarts without a response count as a crash loop. By then, the kubelet and systemd back off for minutes. */
-const restartsMax = 3;
 /** A voter that lags by more revisions than this is `behind`. Source: etcd SnapshotCatchUpEntries, 5000 entries. */
 const lagRevisionsMax = 5000;
 const otherFilesWarning = "if this lasts, etcd runs on other files: do not restart it, or it loses what it has written";
 
 /** A member's state and the evidence for it. */
-interface MemberVerdict {
-  readonly state: EtcdMemberState;
-  readonly evidence: readonly string[];
-  readonly startFailure?: StartFailure;
-}
+type MemberVerdict = Pick<AssessedMember, "state" | "evidence" | "startFailure">;
 
 /** The cluster-wide facts that a member is assessed against. */
 interface ClusterContext {
@@ -249,8 +236,12 @@ function judgePresent(
 ): MemberVerdict {
   const { data, service } = etcd;
   const { identity, logPeerUrls, offline } = data;
-  if (identity === undefined)
+  const damage = findDamage(etcd);
+  if (identity === undefined) {
+    // guard: replace-member-that-was-not-read
+    if (damage !== undefined && service.state !== "unknown") return { state: "damaged", evidence: [damage, ...seen] };
     return { state: "unknown", evidence: [...seen, "could not read the member id from its data"] };
+  }
   const { clusterId, memberId } = identity;
   const evidence = [...seen, `its data belongs to member ${memberId} of cluster ${clusterId}`];
   const isOurs = isSameId(clusterId, quorum?.clusterId) && isSameId(memberId, entry?.id);
@@ -272,8 +263,7 @@ function judgePresent(
     return { state: "stale", evidence: [...evidence, `it has no keys; the cluster is at revision ${quorum.revision}`] };
   if (data.isQuarantined)
     return { state: "quarantined", evidence: [...evidence, "its data is quarantined and must not be used again"] };
-  if (data.damage !== undefined)
-    return { state: "damaged", evidence: [`its database cannot be opened: ${data.damage}`, ...evidence] };
+  if (damage !== undefined) return { state: "damaged", evidence: [damage, ...evidence] };
   // The member may already be running or starting, so it cannot be treated as stopped.
   if (service.state === "unknown") return { state: "unknown", evidence };
   if (isRejectedAsLearner(etcd) && entry?.isLearner === true) return { state: "learning", evidence };
@@ -282,18 +272,4 @@ function judgePresent(
   // A requested start takes time: one monit cycle, or up to 20 s for the kubelet.
   const isStarting = service.hasProcess || service.state === "starting";
   return { state: isStarting ? "starting" : "stopped", evidence };
-}
-
-/** Assesses a member that has data but keeps exiting. Returns undefined if it may be starting or was stopped. */
-function judgeFailedStart(etcd: EtcdObservation, evidence: readonly string[]): MemberVerdict | undefined {
-  const { isPaused, isRestarting, restarts = 0, state } = etcd.service;
-  // The restart count stays high long after a crash loop is over.
-  if (isPaused || isLongRunning(etcd)) return undefined;
-  const startFailure = findStartFailure(etcd);
-  // monit does not count restarts. So a restarting member also counts as failing if its log shows an error that is not caused by its data.
-  const failsAgain = isRestarting === true && startFailure.kind === "environment";
-  if (restarts < restartsMax && state !== "failed" && !failsAgain) return undefined;
-  return startFailure.kind === "data"
-    ? { state: "crash-looping", evidence }
-    : { state: "start-failed", evidence, startFailure };
 }

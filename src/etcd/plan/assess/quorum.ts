@@ -291,7 +291,8 @@ function areOthersBlank({ views, isAllSeen, identity }: QuorumContext, quorum: E
       const held = etcd.data.identity?.clusterId;
       if (isIdentified && isForeign(identity, held)) return true;
       // Incomplete data on this node proves nothing. Accept the quorum only if it has several nodes: one node may have bootstrapped alone.
-      if (etcd.data.state === "incomplete") return quorum.nodes.length > 1;
+      if (etcd.data.state === "incomplete" || (held === undefined && etcd.data.logDamage))
+        return quorum.nodes.length > 1;
       return isBlank(etcd) || (isSameId(held, quorum.clusterId) && !mayHaveOwnWrites(quorum, views, etcd));
     })
   );

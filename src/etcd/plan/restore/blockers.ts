@@ -118,7 +118,14 @@ function spaceBlocker(planning: Planning, goal: RestoreGoal, node: string): Etcd
   }
   const saved = snapshotOn(planning, goal, node);
   if (saved !== undefined) return databaseSpaceBlocker(planning, node, saved.bytes);
-  return databaseSpaceBlocker(planning, node, 2 * databaseBytes(planning)) ?? snapshotSpaceBlocker(planning, node);
+  const bytes = sourceBytes(planning, goal);
+  return databaseSpaceBlocker(planning, node, 2 * bytes) ?? snapshotSpaceBlocker(planning, node, bytes);
+}
+
+/** Returns the size of the snapshot that is still to be saved or delivered. A survivor that does not respond has only its file to show it. */
+function sourceBytes(planning: Planning, { restore: { source } }: RestoreGoal): number {
+  const known = source.kind === "survivor" ? etcdOf(planning, source.node)?.data.databaseBytes : undefined;
+  return Math.max(databaseBytes(planning), known ?? 0);
 }
 
 function isRollBack({ restore: { source } }: RestoreGoal): boolean {

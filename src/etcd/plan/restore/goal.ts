@@ -52,7 +52,8 @@ export function snapshotOn(planning: Planning, goal: RestoreGoal, node: string):
   // The survivor (the node whose data is restored) may have accepted writes since this snapshot. The snapshot can even be a year old, if
   // this restore name was used before. So while the survivor has data, the snapshot is used only if it is known to contain all that data.
   const revision = revisionHeldBy(etcd);
-  if (revision === undefined) return etcd.data.state === "present" ? undefined : found;
+  const hasData = etcd.data.state === "present" && etcd.data.damage === undefined;
+  if (revision === undefined) return hasData ? undefined : found;
   return revision <= (found.revision ?? 0) ? found : undefined;
 }
 
