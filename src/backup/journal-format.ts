@@ -24,7 +24,7 @@ const count = z.number().int().min(0);
 export const journalTime = count.max(8e15);
 
 export const segmentHeaderSchema = z.object({
-  version: z.literal(1),
+  version: z.literal([1, 2]).describe("Since version 2, a put has the granted time of its lease."),
   sequence: count,
   writer: z.object({
     host: z.string(),

@@ -116,3 +116,9 @@ export function writeField(number: number, value: number | bigint | string | Buf
 export function writeMessage(fields: Readonly<Record<number, number | bigint | string>>): Buffer {
   return Buffer.concat(Object.entries(fields).map(([number, value]) => writeField(Number(number), value)));
 }
+
+/** Returns an int64 field of a message, or 0. */
+export function integerIn(message: Buffer, field: number): bigint {
+  const value = readFields(message)?.get(field);
+  return typeof value === "bigint" ? BigInt.asIntN(64, value) : 0n;
+}

@@ -8,8 +8,9 @@ import type { Pair } from "./bolt/page";
 import { writeBolt } from "./bolt/write";
 import { Appender, openReadable, readFully, writeFully } from "./file-bytes";
 import { withFileErrors } from "./file-errors";
-import { encodeKeyValue, encodeRevision, varintField } from "./key-record";
+import { encodeKeyValue, encodeRevision } from "./key-record";
 import type { KeySpace } from "./key-space";
+import { type LeaseTimes, leasePair, secondsOfUnknownLease } from "./leases";
 import { compactionKeys, type Snapshot } from "./snapshot";
 import { hashStart } from "./snapshot-hash";
 
@@ -22,11 +23,6 @@ interface WrittenSnapshot {
 
 /** The buckets that `snapshot restore` and etcd expect to find. */
 const standardBuckets = "alarm auth authRoles authUsers cluster lease members members_removed meta".split(" ");
-/**
- * A watch reports the ID of a key's lease but not its TTL, and etcd never expires a key whose lease is missing. Such a lease gets this
- * TTL. It is short, because Kubernetes sends traffic to an API server for as long as its key in /registry/masterleases exists.
- */
-const unknownLeaseSeconds = 60;
 
 /**
  * Writes `out` with mode 0600. It appears complete or not at all. Its directory needs free space for twice the data while this runs.
@@ -61,12 +57,15 @@ export function writeSnapshot(out: string, keys: KeySpace, like?: Pick<Snapshot,
   return { ...written, revision: keys.revision };
 }
 
-/** Copies the entries to the spool file, and reads them back in revision order. Only their revisions and positions stay in memory. */
-function sortByRevision(keys: KeySpace, spool: number): { records: Iterable<Pair>; leases: ReadonlySet<bigint> } {
+/**
+ * Copies the entries to the spool file, and reads them back in revision order. Only their revisions and positions stay in memory.
+ * `leases` has the times to use if the source lacks a lease.
+ */
+function sortByRevision(keys: KeySpace, spool: number): { records: Iterable<Pair>; leases: LeaseTimes } {
   const file = new Appender(spool, 0);
   const revisions: number[] = [];
   const positions = [0];
-  const leases = new Set<bigint>();
+  const leases = new Map<bigint, number>();
   for (const entry of keys.entries()) {
     if (entry.key === "" || entry.modRevision < 1 || entry.modRevision > keys.revision)
       throw inputError(`the data at revision ${keys.revision} has an invalid key of revision ${entry.modRevision}`, {
@@ -75,7 +74,8 @@ function sortByRevision(keys: KeySpace, spool: number): { records: Iterable<Pair
     file.append(encodeKeyValue(entry));
     revisions.push(entry.modRevision);
     positions.push(file.position);
-    if (entry.lease !== 0n) leases.add(entry.lease);
+    if (entry.lease !== 0n)
+      leases.set(entry.lease, Math.max(leases.get(entry.lease) ?? 0, secondsOfUnknownLease(entry.key)));
   }
   file.flush();
   const order = Uint32Array.from(revisions.keys()).sort((a, b) => (revisions[a] ?? 0) - (revisions[b] ?? 0) || a - b);
@@ -96,7 +96,7 @@ function sortByRevision(keys: KeySpace, spool: number): { records: Iterable<Pair
 
 function otherBucketsFor(
   revision: number,
-  leases: ReadonlySet<bigint>,
+  leases: LeaseTimes,
   source: ReadonlyMap<string, readonly Pair[]> = new Map(),
 ): ReadonlyMap<string, readonly Pair[]> {
   const compaction = compactionKeys.map((name) => ({ key: Buffer.from(name), value: encodeRevision(revision) }));
@@ -108,7 +108,7 @@ function otherBucketsFor(
     [
       "lease",
       merged(
-        [...leases].map((id) => leasePair(id, unknownLeaseSeconds)),
+        [...leases].map(([id, seconds]) => leasePair(id, seconds)),
         source.get("lease") ?? [],
       ),
     ],
@@ -119,13 +119,6 @@ function otherBucketsFor(
 function merged(first: readonly Pair[], second: readonly Pair[]): readonly Pair[] {
   const byKey = new Map([...first, ...second].map((pair) => [pair.key.toString("latin1"), pair]));
   return [...byKey.values()].sort((a, b) => a.key.compare(b.key));
-}
-
-/** Returns a record of the "lease" bucket: a leasepb.Lease with its ID and TTL. */
-export function leasePair(id: bigint, ttlSeconds: number): Pair {
-  const key = Buffer.alloc(8);
-  key.writeBigUInt64BE(BigInt.asUintN(64, id));
-  return { key, value: Buffer.from([...varintField(0x08, id), ...varintField(0x10, ttlSeconds)]) };
 }
 
 function appendHash(path: string, descriptor: number, length: number): Omit<WrittenSnapshot, "revision"> {

@@ -28,6 +28,8 @@ export interface EtcdConnection {
   status(): Promise<EtcdAnswer<EtcdStatus>>;
   /** Returns a revision that includes every write committed before the call. Needs a quorum. Never throws for a faulty member. */
   committedRevision(timeoutMs: number): Promise<EtcdAnswer<number>>;
+  /** Returns the time that a lease was granted for, or undefined if it is revoked. Never throws for a faulty member. */
+  grantedSeconds(lease: bigint, timeoutMs: number): Promise<EtcdAnswer<number | undefined>>;
   /**
    * Streams the bytes that `etcdctl snapshot save` would write, including the final hash, which is not checked here.
    * The stream fails with a RecoveryError if the transfer is cut off or stalls.

@@ -42,7 +42,7 @@ describe("writeSnapshot", function () {
     expect(statSync(path("out")).mode & 0o777).to.equal(0o600);
   });
 
-  it("copies the other buckets except alarms, and gives an unknown lease a short TTL", () => {
+  it("copies the other buckets except alarms, and does not let an unknown lease expire", () => {
     const known = pair("\0\0\0\0\0\0\0\x07", Buffer.from([0x08, 7, 0x10, 100]));
     const authUsers = [pair("root", "user")];
     const meta = [pair("storageVersion", "3.6.0")];
@@ -55,7 +55,7 @@ describe("writeSnapshot", function () {
     expect(buckets.get("alarm")).to.deep.equal([]);
     expect(buckets.get("lease")?.map(({ value }) => [...(readFields(value)?.values() ?? [])])).to.deep.equal([
       [7n, 100n],
-      [9n, 60n],
+      [9n, 3_153_600_000n],
     ]);
   });
 

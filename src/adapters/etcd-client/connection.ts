@@ -8,7 +8,13 @@ import type { EtcdDeclaration } from "../../etcd/declaration";
 import { etcdLoginOf } from "../../etcd/login";
 import type { EtcdAnswer, FailedAnswer } from "../../etcd/observation";
 import { type ApiCall, readResponse, statusCall } from "../../etcd/probe/api-calls";
-import { readSnapshotResponse, readWatchResponse, revisionCall, watchRequest } from "../../etcd/probe/stream-calls";
+import {
+  leaseCall,
+  readSnapshotResponse,
+  readWatchResponse,
+  revisionCall,
+  watchRequest,
+} from "../../etcd/probe/stream-calls";
 import { pipeTarget } from "../../etcd/probe/tls-pipe";
 import { failed } from "../../etcd/probe/tool-output";
 import { callSeconds } from "../../etcd/probe-sections";
@@ -51,6 +57,8 @@ function connectionOver(grpc: GrpcCalls, node: string, timeoutSeconds: number): 
   return {
     status: () => ask(statusCall, scaleLimit(callSeconds, timeoutSeconds) * 1000, false),
     committedRevision: (timeoutMs) => ask(revisionCall, timeoutMs, true),
+    // The call waits for an election, because only the leader knows the leases.
+    grantedSeconds: (lease, timeoutMs) => ask(leaseCall(lease), timeoutMs, false),
     snapshot: () => {
       const bytes = snapshotBytes(grpc.stream("Maintenance/Snapshot", Buffer.alloc(0), { silenceMs }), node);
       return Readable.from(inBlocks(bytes, transferBufferBytes), { objectMode: false });

@@ -2,6 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChainReason } from "../journal-format";
+import { withLeaseTimes } from "./lease-times";
 import type { FollowedMember } from "./member";
 import type { JournalRecorder } from "./recorder";
 
@@ -47,12 +48,13 @@ export async function followMember({ connection }: FollowedMember, following: Fo
   const watch = async (): Promise<FollowEnd> => {
     // Starting at the last recorded revision shows whether the history is the same. It also avoids etcd#18089: a watch that starts
     // exactly at the compacted revision misses that revision's deletions.
-    for await (const update of connection.watch(Math.max(1, recorded()))) {
+    const updates = connection.watch(Math.max(1, recorded()));
+    for await (const { update, leases } of withLeaseTimes(updates, connection, nowMs)) {
       if (ended.signal.aborted) break;
       if (update.kind === "failed") return { kind: "lost", message: update.message };
       if (update.kind === "compacted") return { kind: "broken", reason: "compacted" };
       quietReads = 0;
-      const reason = recorder.record(update.events, nowMs());
+      const reason = recorder.record(update.events, nowMs(), leases);
       if (reason !== undefined) return { kind: "broken", reason };
       for (const { value } of update.events) following.onValue(value);
       confirm();

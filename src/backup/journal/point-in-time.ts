@@ -7,6 +7,7 @@ import { inputError, isRecoveryError, type RecoveryError } from "../../core/erro
 import { oneLine } from "../../core/printable";
 import { type KeyChanges, withChanges } from "../../etcd-data/changes";
 import type { KeySpace } from "../../etcd-data/key-space";
+import { leasesIn, unknownLeaseWarnings, withLeases } from "../../etcd-data/leases";
 import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
 import { writeSnapshot } from "../../etcd-data/write-snapshot";
 import { encryptionPrefixOf } from "../../objects/encryption";
@@ -151,9 +152,25 @@ async function openRun(source: JournalSource, revision: number, atMs: number): P
       continue;
     }
     try {
-      const changes = await foldJournal(source, base.snapshot, revision);
+      const leases = new Map(leasesIn(base.snapshot.otherBuckets()));
+      const changes = await foldJournal(source, base.snapshot, revision, ({ event, leaseSeconds }) => {
+        if (event.kind === "put" && leaseSeconds !== undefined) leases.set(event.entry.lease, leaseSeconds);
+      });
       const keys = withChanges(base.snapshot, changes, Math.max(revision, base.snapshot.revision));
-      return pointOf(record, base, keys, atMs, [...skipped, ...newerEncryption(record, changes)]);
+      const warnings = [
+        ...skipped,
+        ...newerEncryption(record, changes),
+        ...unknownLeaseWarnings(changes.values(), leases),
+      ];
+      const otherBuckets = () => withLeases(base.snapshot.otherBuckets(), leases);
+      return {
+        record,
+        ...base,
+        keys,
+        atMs,
+        warnings,
+        writeSnapshot: (out) => writeSnapshot(out, keys, { otherBuckets }),
+      };
     } catch (error) {
       base.close();
       throw error;
@@ -208,15 +225,13 @@ async function openBackup(
   identities: readonly string[],
 ): Promise<OpenedPoint> {
   const base = await fetchBackup(store, record, identities);
-  return pointOf(record, base, base.snapshot, takenAtMs(record), []);
-}
-
-function pointOf(
-  record: PolicyRecord,
-  { snapshot, close }: FetchedBackup,
-  keys: KeySpace,
-  atMs: number,
-  warnings: readonly string[],
-): OpenedPoint {
-  return { record, snapshot, keys, atMs, warnings, writeSnapshot: (out) => writeSnapshot(out, keys, snapshot), close };
+  const keys = base.snapshot;
+  return {
+    record,
+    ...base,
+    keys,
+    atMs: takenAtMs(record),
+    warnings: [],
+    writeSnapshot: (out) => writeSnapshot(out, keys, keys),
+  };
 }

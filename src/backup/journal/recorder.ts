@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { invariantError } from "../../core/errors";
 import type { WatchEvent } from "../../etcd/connection";
 import type { KeyEvent } from "../../etcd-data/key-space";
+import type { LeaseTimes } from "../../etcd-data/leases";
 import { type Chain, type ChainReason, type SegmentHeader, timeToleranceMs } from "../journal-format";
 
 /** A segment is cut at the first revision that takes it past this size. */
@@ -14,6 +15,8 @@ const entryBytes = 200;
 export interface JournalEntry {
   readonly atMs: number;
   readonly event: KeyEvent;
+  /** The time that the put's lease was granted for. Undefined if there is no lease, or if etcd did not report its time. */
+  readonly leaseSeconds?: number | undefined;
 }
 
 export interface Segment {
@@ -66,7 +69,7 @@ export class JournalRecorder {
    * Adds whole revisions. Returns why the chain cannot continue, if so. Every revision writes at least one key, so a watch over all keys
    * must show each number. The last recorded revision may be sent again, and must then be the same.
    */
-  record(events: readonly WatchEvent[], nowMs: number): ChainReason | undefined {
+  record(events: readonly WatchEvent[], nowMs: number, leases: LeaseTimes = new Map()): ChainReason | undefined {
     for (const [revision, written] of byRevision(events)) {
       const position = this.current();
       const digest = digestOf(written);
@@ -77,7 +80,7 @@ export class JournalRecorder {
       const isInterrupted = position.span.isInterrupted || atMs - position.span.untilMs > timeToleranceMs;
       this.position = { ...position, span: { ...position.span, isInterrupted }, revision, digest, observedAtMs: atMs };
       for (const event of written) {
-        this.entries.push({ atMs, event: keyEventOf(event) });
+        this.entries.push({ atMs, event: keyEventOf(event), leaseSeconds: leases.get(event.lease) });
         this.bytes += event.key.length + event.value.length + entryBytes;
       }
       if (this.bytes >= segmentBytes) this.cut();
@@ -106,7 +109,7 @@ export class JournalRecorder {
     const { chain, span, revision, digest, observedAtMs } = this.current();
     const { sequence, afterRevision, fixed } = this;
     this.queue.push({
-      header: { version: 1, sequence, chain, span, afterRevision, revision, digest, observedAtMs, isLast, ...fixed },
+      header: { version: 2, sequence, chain, span, afterRevision, revision, digest, observedAtMs, isLast, ...fixed },
       entries: this.entries,
     });
     this.sequence += 1;

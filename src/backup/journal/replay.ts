@@ -96,7 +96,8 @@ export async function foldJournal(
 ): Promise<KeyChanges> {
   const changes = new Map<string, KeyValue | undefined>();
   for await (const entries of journalEntries(source, base.revision, untilRevision)) {
-    for (const { event, atMs } of entries) {
+    for (const entry of entries) {
+      const { event } = entry;
       const key = event.kind === "put" ? event.entry.key : event.key;
       // guard: replay-journal-with-lost-write
       if (!follows(event, changes.has(key) ? changes.get(key) : base.get(key)))
@@ -105,7 +106,7 @@ export async function foldJournal(
           undefined,
         );
       changes.set(key, event.kind === "put" ? event.entry : undefined);
-      visit?.({ event, atMs });
+      visit?.(entry);
     }
     // Replaces the values with copies that keep no other part of the segment in memory.
     for (const [key, entry] of foldEvents(entries.map(({ event }) => event))) changes.set(key, entry);

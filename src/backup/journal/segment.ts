@@ -40,15 +40,17 @@ const lineSchema = z.discriminatedUnion("kind", [
     createRevision: positive,
     version: positive,
     lease: z.string().regex(/^-?[0-9]{1,19}$/),
+    leaseSeconds: positive.optional(),
     value: z.string(),
   }),
 ]);
 
-function lineOf({ atMs: at, event }: JournalEntry): z.infer<typeof lineSchema> {
+function lineOf({ atMs: at, event, leaseSeconds }: JournalEntry): z.infer<typeof lineSchema> {
   const { kind, revision } = event;
   if (kind === "delete") return { at, revision, kind, key: event.key };
   const { key, createRevision, version, lease, value } = event.entry;
-  return { at, revision, kind, key, createRevision, version, lease: String(lease), value: value.toString("base64") };
+  const content = { lease: String(lease), leaseSeconds, value: value.toString("base64") };
+  return { at, revision, kind, key, createRevision, version, ...content };
 }
 
 function eventOf(line: z.infer<typeof lineSchema>): KeyEvent {
@@ -142,7 +144,11 @@ export async function openSegment({ header, body }: StoredSegment, identities: r
     // guard: replay-segment-with-missing-revision
     if (!isSameRevision && line.revision !== revision + 1) break;
     revision = line.revision;
-    entries.push({ atMs: line.at, event: eventOf(line) });
+    entries.push({
+      atMs: line.at,
+      event: eventOf(line),
+      leaseSeconds: line.kind === "put" ? line.leaseSeconds : undefined,
+    });
     start = end + 1;
     if (start === plain.length && revision === header.revision) return { header, entries };
   }

@@ -89,6 +89,7 @@ export function findingsOf(
   }
   for (const caveat of report.caveats)
     findings.push(fault("salvage-caveat", "etcd", caveats[caveat], { variant: caveat }));
+  if (report.leaseWarning !== undefined) findings.push(note("salvage-caveat", "etcd", report.leaseWarning));
   for (const [doubt, text] of Object.entries(doubts)) {
     const keys = report.doubtfulKeys.filter((key) => key.doubt === doubt);
     if (keys.length === 0) continue;

@@ -1,11 +1,12 @@
 // Lists the writes that a WAL asks for, by key. Unlike a replay, it does not decide which of them succeeded.
 
+import { leasesIn } from "../leases";
 import type { FileValues } from "../wal/file-values";
 import type { KeyState, StoredValue } from "../wal/key-state";
 import type { Wal, WalEntry } from "../wal/log";
 import { alarmName } from "../wal/replay";
 import { decodeRequest, isInRange, type KeyRange, type Operation, stepsOf, type WalRequest } from "../wal/request";
-import { alarmsIn, leasesIn } from "./buckets";
+import { alarmsIn } from "./buckets";
 import type { Database } from "./database";
 
 /** A position in the log. */

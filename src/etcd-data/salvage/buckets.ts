@@ -1,12 +1,12 @@
-// Reads and updates the small buckets of an etcd database: the applied index, compactions, leases, alarms and members.
+// Reads and updates the small buckets of an etcd database: the applied index, compactions, alarms and members.
 // Source: etcd server/storage/schema/{cindex,lease,alarm,auth}.go.
 
-import { readFields } from "../../core/protobuf";
+import { integerIn } from "../../core/protobuf";
 import type { Pair } from "../bolt/page";
 import { parseRevision } from "../key-record";
+import { type LeaseTimes, withLeases } from "../leases";
 import { compactionKeys, memberIn } from "../snapshot";
 import { alarmName } from "../wal/replay";
-import { leasePair } from "../write-snapshot";
 
 export type Buckets = ReadonlyMap<string, readonly Pair[]>;
 
@@ -14,11 +14,6 @@ const indexKey = "consistent_index";
 
 function valueIn(buckets: Buckets, bucket: string, name: string): Buffer | undefined {
   return buckets.get(bucket)?.find(({ key }) => key.toString("latin1") === name)?.value;
-}
-
-function integerIn(message: Buffer, field: number): bigint {
-  const value = readFields(message)?.get(field);
-  return typeof value === "bigint" ? BigInt.asIntN(64, value) : 0n;
 }
 
 /** Checks a record that etcd or Quorate parses when it opens a snapshot. A damaged one would make the salvaged snapshot unusable. */
@@ -49,14 +44,6 @@ export function compactionIn(buckets: Buckets): number | undefined {
   return Math.max(finished, scheduled);
 }
 
-/** Returns lease ID -> TTL in seconds. */
-export function leasesIn(buckets: Buckets): ReadonlyMap<bigint, number> {
-  const leases = (buckets.get("lease") ?? []).map(
-    ({ value }) => [integerIn(value, 1), Number(integerIn(value, 2))] as const,
-  );
-  return new Map(leases.filter(([id]) => id !== 0n));
-}
-
 export function alarmsIn(buckets: Buckets): readonly string[] {
   return (buckets.get("alarm") ?? []).map(({ key }) => alarmName(Number(integerIn(key, 2)), integerIn(key, 1)));
 }
@@ -71,8 +58,7 @@ export function isAuthEnabledIn(buckets: Buckets): boolean {
 }
 
 /** Returns the buckets for the new snapshot. The applied index is left out, because it does not describe the salvaged keys. */
-export function salvagedBuckets(buckets: Buckets, leases: ReadonlyMap<bigint, number>): Buckets {
+export function salvagedBuckets(buckets: Buckets, leases: LeaseTimes): Buckets {
   const meta = (buckets.get("meta") ?? []).filter(({ key }) => key.toString("latin1") !== indexKey);
-  const lease = [...leases].map(([id, ttlSeconds]) => leasePair(id, ttlSeconds));
-  return new Map([...buckets, ["meta", meta], ["lease", lease]]);
+  return withLeases(new Map([...buckets, ["meta", meta]]), leases);
 }

@@ -1,10 +1,11 @@
 // Replays a WAL from a state that is known completely, and checks the result against the readable records of the database.
 
+import { leasesIn } from "../leases";
 import type { FileValues } from "../wal/file-values";
 import { absent, type KeyState } from "../wal/key-state";
 import type { Wal } from "../wal/log";
 import { Replay, type ReplayStart } from "../wal/replay";
-import { alarmsIn, type Buckets, leasesIn } from "./buckets";
+import { alarmsIn, type Buckets } from "./buckets";
 import type { Database } from "./database";
 import { hasSameValue } from "./merge-backup";
 

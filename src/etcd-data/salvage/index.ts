@@ -3,6 +3,7 @@
 import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { KeySpace, KeyValue } from "../key-space";
+import { unknownLeaseWarnings } from "../leases";
 import { FileValues } from "../wal/file-values";
 import type { KeyState } from "../wal/key-state";
 import { listSegments, readWal, type Wal } from "../wal/log";
@@ -92,6 +93,8 @@ function present(sources: SalvageSources, wal: Wal | undefined, rebuilt: Rebuilt
   const caveats: Caveat[] = [...rebuilt.caveats];
   if (wal?.damage.some(({ kind }) => kind === "broken-chain")) caveats.push("wal-chain-broken");
   if (rebuilt.hasAuthChanges || isAuthEnabledIn(buckets)) caveats.push("auth");
+  const present = states.entries().map(([key, { lease, value }]) => value && { key, lease });
+  const [leaseWarning] = unknownLeaseWarnings(present, rebuilt.leases);
   const get = (key: string): KeyValue | undefined => {
     const state = states.get(key);
     if (state?.value === undefined) return undefined;
@@ -121,6 +124,7 @@ function present(sources: SalvageSources, wal: Wal | undefined, rebuilt: Rebuilt
         uncommitted: Math.max(0, (wal.ranges.at(-1)?.last ?? 0) - Math.max(wal.commitIndex, database.index ?? 0)),
       },
       backupRevision: (sources.backup?.newest ?? sources.backup?.snapshot)?.revision,
+      ...(leaseWarning !== undefined && { leaseWarning }),
       lostRevisions: rebuilt.lostRevisions,
       doubtfulKeys: doubtfulKeys.sort((a, b) => (a.key < b.key ? -1 : 1)),
       caveats,

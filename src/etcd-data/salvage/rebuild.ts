@@ -1,12 +1,13 @@
 // Chooses how to rebuild a member's keys. It tries the exact methods first, and merges the sources key by key if none applies.
 
+import { leasesIn } from "../leases";
 import type { FileValues } from "../wal/file-values";
 import { absent, type KeyState } from "../wal/key-state";
 import type { Wal } from "../wal/log";
 import { Attempts } from "./attempts";
 import { auditMerge } from "./audit";
 import { type BackupKeys, checkOrigin, indexBackup, noBackup, type SalvageBackup } from "./backup";
-import { alarmsIn, appliedIndexIn, leasesIn, memberIdsIn } from "./buckets";
+import { alarmsIn, appliedIndexIn, memberIdsIn } from "./buckets";
 import type { Database } from "./database";
 import { continuesFrom, exactStart, type Replayed, replayExactly } from "./exact-replay";
 import { Inference } from "./inference";

@@ -71,6 +71,8 @@ export interface SalvageReport {
   readonly lostRevisions: readonly RevisionRange[];
   readonly doubtfulKeys: readonly DoubtfulKey[];
   readonly caveats: readonly Caveat[];
+  /** Set if some keys' leases are in no source, so that they will not expire. */
+  readonly leaseWarning?: string;
 }
 
 /** Checks whether nothing is known to be lost or uncertain. */

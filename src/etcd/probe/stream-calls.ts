@@ -12,6 +12,18 @@ export const revisionCall: ApiCall<number> = {
   schema: z.object({ header: z.object({ revision: z.bigint() }) }).transform(({ header }) => Number(header.revision)),
 };
 
+/** Asks for the time that a lease was granted for. etcd leaves that field out for a lease that no longer exists. */
+export function leaseCall(lease: bigint): ApiCall<number | undefined> {
+  return {
+    method: "Lease/LeaseTimeToLive",
+    request: writeMessage({ 1: lease }),
+    response: { 4: ["grantedTTL", "int64"] },
+    schema: z
+      .object({ grantedTTL: z.bigint().default(0n) })
+      .transform(({ grantedTTL }) => (grantedTTL > 0n ? Number(grantedTTL) : undefined)),
+  };
+}
+
 const empty = Buffer.alloc(0);
 
 /** Returns the snapshot bytes in a SnapshotResponse, or undefined if it is invalid. */

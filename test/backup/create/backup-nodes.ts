@@ -73,6 +73,7 @@ export class BackupNodes {
       status: async () => status,
       committedRevision: async () => ({ kind: "seen", value: status.value.revision }),
       snapshot: () => this.send(node, readFileSync(file)),
+      grantedSeconds: () => Promise.reject(new Error("a backup asks for no lease")),
       watch: () => {
         throw new Error("a backup does not watch");
       },

@@ -9,6 +9,8 @@ import type { PolicyRecord } from "../../../src/backup/policy-record";
 import type { EtcdConnection, WatchEvent, WatchUpdate } from "../../../src/etcd/connection";
 import { failed } from "../../../src/etcd/probe/tool-output";
 import type { KeySpace, KeyValue } from "../../../src/etcd-data/key-space";
+import { leasesIn, withLeases } from "../../../src/etcd-data/leases";
+import { openSnapshot } from "../../../src/etcd-data/snapshot";
 import { writeSnapshot } from "../../../src/etcd-data/write-snapshot";
 import { keySpaceOf } from "../../etcd-data/key-spaces";
 import { storeBackup } from "../repository/stored-backups";
@@ -25,10 +27,22 @@ export function valuesOf(keys: KeySpace): Record<string, string> {
   return values;
 }
 
+/** Returns the time of each key's lease in a snapshot. */
+export function leaseTimesIn(file: string): Record<string, number | undefined> {
+  const snapshot = openSnapshot(file);
+  const leases = leasesIn(snapshot.otherBuckets());
+  const times: Record<string, number | undefined> = {};
+  for (const { key, lease } of snapshot.entries()) if (lease !== 0n) times[key] = leases.get(lease);
+  snapshot.close();
+  return times;
+}
+
 export class MemoryEtcd {
   revision = 1;
   compactedRevision = 0;
   history: WatchEvent[] = [];
+  /** Lease ID -> granted seconds. */
+  readonly leases = new Map<bigint, number>();
   private readonly keys = new Map<string, KeyValue>();
   private readonly changes = new EventEmitter().setMaxListeners(0);
 
@@ -39,7 +53,7 @@ export class MemoryEtcd {
   }
 
   /** Writes one transaction. An undefined value deletes the key, which must exist. */
-  write(values: Readonly<Record<string, string | undefined>>): readonly WatchEvent[] {
+  write(values: Readonly<Record<string, string | undefined>>, lease = 0n): readonly WatchEvent[] {
     const revision = ++this.revision;
     const events = Object.entries(values).map(([key, text]): WatchEvent => {
       const before = this.keys.get(key);
@@ -49,8 +63,8 @@ export class MemoryEtcd {
         return { ...common, kind: "delete", createRevision: 0, version: 0 };
       }
       const counts = { createRevision: before?.createRevision ?? revision, version: (before?.version ?? 0) + 1 };
-      this.keys.set(key, { ...counts, key, value: common.value, modRevision: revision, lease: 0n });
-      return { ...common, ...counts, kind: "put" };
+      this.keys.set(key, { ...counts, key, value: common.value, modRevision: revision, lease });
+      return { ...common, ...counts, lease, kind: "put" };
     });
     this.history.push(...events);
     this.changes.emit("change");
@@ -59,7 +73,7 @@ export class MemoryEtcd {
 
   backUp(store: ObjectStore, directory: string, atMs: number, fields: Partial<PolicyRecord> = {}) {
     const file = join(directory, "snapshot.db");
-    writeSnapshot(file, this.content);
+    writeSnapshot(file, this.content, { otherBuckets: () => withLeases(new Map(), this.leases) });
     const bytes = readFileSync(file);
     rmSync(file);
     const id = `${new Date(atMs).toISOString().replace(/[-:]|\.\d+/g, "")}-${this.clusterId}${this.revision}`;
@@ -84,6 +98,7 @@ export class MemoryEtcd {
     return {
       status: async () => ({ kind: "seen", value: { clusterId: this.clusterId, revision: this.revision } }) as never,
       committedRevision: async () => (isClosed ? closed : { kind: "seen", value: this.revision }),
+      grantedSeconds: async (lease) => (isClosed ? closed : { kind: "seen", value: this.leases.get(lease) }),
       snapshot: () => {
         throw new Error("the journal does not read snapshots itself");
       },

@@ -14,9 +14,9 @@ import type { ObjectStore } from "../../../src/backup/object-store";
 import { openStore } from "../../../src/backup/repository/open-store";
 import { blockedError, inputError } from "../../../src/core/errors";
 import { waitUntil } from "../../real/lab/wait-until";
-import { expectRejection } from "../../wording";
+import { expectRejection, expectWording } from "../../wording";
 import { useDirectory } from "../repository/stored-backups";
-import { MemoryEtcd, remoteWriter, valuesOf } from "./fixtures";
+import { leaseTimesIn, MemoryEtcd, remoteWriter, valuesOf } from "./fixtures";
 
 describe("the journal's stream", () => {
   const directory = useDirectory();
@@ -55,6 +55,46 @@ describe("the journal's stream", () => {
     point.close();
     expect(values).to.deep.equal(valuesOf(etcd.content));
   }
+
+  it("keeps each lease's granted time, and lets no key expire whose time is unknown", async () => {
+    const [etcd, store] = [new MemoryEtcd(), newStore()];
+    etcd.leases.set(1n, 100).set(2n, 200).set(3n, 300);
+    etcd.write({ old: "1" }, 1n);
+    etcd.write({ moved: "1" }, 1n);
+    etcd.write({ regranted: "1" }, 2n);
+    const first = start(etcd, store);
+    await first.until("backup");
+    etcd.write({ regranted: "2" }, 2n);
+    await expectLatest(store, etcd);
+    etcd.leases.set(2n, 7200).set(-4n, 86_400);
+    etcd.write({ regranted: undefined });
+    etcd.write({ regranted: "3" }, 2n);
+    etcd.write({ moved: "2" }, -4n);
+    await expectLatest(store, etcd);
+    await first.stop();
+    // The next stream finds these leases revoked. Only the first one is in the backup.
+    etcd.leases.delete(3n);
+    etcd.write({ "revoked-since-backup": "1" }, 3n);
+    etcd.write({ revoked: "1" }, 5n);
+    etcd.write({ "/registry/masterleases/10.0.0.1": "1" }, 6n);
+    const second = start(etcd, store);
+    await expectLatest(store, etcd);
+    await second.stop();
+
+    const point = await openPoint(store, { kind: "latest" }, []);
+    const file = join(directory(), "restored.db");
+    point.writeSnapshot(file);
+    point.close();
+    expect(leaseTimesIn(file)).to.deep.equal({
+      old: 100,
+      moved: 86_400,
+      regranted: 7200,
+      "revoked-since-backup": 300,
+      revoked: 3_153_600_000,
+      "/registry/masterleases/10.0.0.1": 60,
+    });
+    expectWording(point.warnings);
+  });
 
   it("records a gap if the watch skips a revision", async () => {
     const [etcd, store] = [new MemoryEtcd(), newStore()];

@@ -3,12 +3,12 @@
 
 import type { Prng } from "../../../src/core/prng";
 import type { KeyValue } from "../../../src/etcd-data/key-space";
+import { leasePair } from "../../../src/etcd-data/leases";
 import type { Database } from "../../../src/etcd-data/salvage/database";
 import type { DatabaseRecord } from "../../../src/etcd-data/salvage/key-records";
 import { isInRanges, joinRanges } from "../../../src/etcd-data/salvage/ranges";
 import { rebuild } from "../../../src/etcd-data/salvage/rebuild";
 import { absent } from "../../../src/etcd-data/wal/key-state";
-import { leasePair } from "../../../src/etcd-data/write-snapshot";
 import { grant, noSpaceAlarm, revoke, swap } from "../wal/wal-files";
 
 interface Write {

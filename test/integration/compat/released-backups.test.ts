@@ -11,6 +11,7 @@ import { type DataRequest, findBackup, openData } from "../../../src/backup/repo
 import { openStore } from "../../../src/backup/repository/open-store";
 import { verifySnapshotHash } from "../../../src/etcd-data/snapshot";
 import { openSnapshotData } from "../../../src/runs/restore/source";
+import { leaseTimesIn } from "../../backup/journal/fixtures";
 import { useDirectory } from "../../backup/repository/stored-backups";
 import { TestContext } from "../../cli/test-context";
 import { releasedPassphrase, releasedStores, releasesDirectory, releasesWith } from "../../compat/site";
@@ -45,6 +46,19 @@ describe("the source of a restore", () => {
       expect(String((await readArchive(archive)).get("/tmp/site/pki/ca.key"))).to.equal("a placeholder\n");
     });
   }
+
+  it("can be a journal without lease times, as 0.4.0 wrote it, whose keys then do not expire", async () => {
+    const context = Object.assign(new TestContext(), { cwd: directory(), env: {} });
+    const options = { files: "missing", store: join(releasesDirectory, "0.4.0/real-backups/leases") } as const;
+    const data = await openSnapshotData({ context, options, directory: directory() }, { kind: "latest" });
+    data.keys.close();
+    expect(leaseTimesIn(data.file)).to.deep.equal({
+      "/in-backup": 7200,
+      "/in-journal": 3_153_600_000,
+      "/registry/masterleases/10.0.0.10": 60,
+    });
+    expect(data.warnings?.join()).to.contain("1 key is unknown (/in-journal)");
+  });
 
   for (const release of releasesWith("real-backups/stream")) {
     it(`can be the encrypted backup and the journal that ${release} wrote`, async () => {

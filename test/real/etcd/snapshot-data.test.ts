@@ -147,7 +147,7 @@ for (const minor of ["3.4", "3.5", "3.6", "3.7"] as const)
       await restore(out);
       deepStrictEqual(await readAllKeys(url), truth);
       const ttlOf = async (id: bigint) => (await askGateway(url, "lease/timetolive", { ID: String(id) })).grantedTTL;
-      expect([await ttlOf(longLease), await ttlOf(77n)]).to.deep.equal(["3600", "60"]);
+      expect([await ttlOf(longLease), await ttlOf(77n)]).to.deep.equal(["3600", "3153600000"]);
       expect(lab.etcdctl([name], "get", "leased", `--rev=${last - 1}`).stderr).to.include("has been compacted");
       await askGateway(url, "kv/lease/revoke", { ID: "77" });
       expect((await readAllKeys(url)).entries).to.deep.equal(truth.entries.filter(({ lease }) => lease !== 77n));
