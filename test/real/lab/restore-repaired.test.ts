@@ -6,6 +6,7 @@ import { chooseCases } from "../../matrix";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
 import { Newcomer } from "./newcomer";
 import { signalAt, startWriter } from "./operators";
+import { declareBackups } from "./restore-project";
 import { waitUntil } from "./wait-until";
 
 const cases = [
@@ -89,19 +90,15 @@ describe("a rollback that a colleague has undone by hand", function () {
   it("has ended once the cluster is backed up, so the backup is restored after a total loss", async () => {
     const inProject = "cd site && export PULUMI_CONFIG_PASSPHRASE=x && ";
     await user.expect(0, `quorate init site ${nodes} && ${inProject}quorate stack init prod && quorate up --yes`);
-    const age = await import("age-encryption");
-    const identity = await age.generateIdentity();
-    fs.writeFileSync(user.at("key.txt"), identity, { mode: 0o600 });
-    const store = { kind: "directory", path: user.at("backups") };
-    const policy = { store, recipients: [await age.identityToRecipient(identity)] };
-    fs.appendFileSync(user.at("site/stacks/Pulumi.prod.yaml"), `  quorate:backupPolicy: ${JSON.stringify(policy)}\n`);
+    const project = { folder: user.at("site"), stack: "prod" };
+    const identity = await declareBackups(project, { kind: "directory", path: user.at("backups") });
     const finish = await abandonAndRepair(3);
     await lab.waitHealthy();
     await user.expect(0, `${inProject}quorate backup create`);
     await onAll("systemctl stop etcd && rm -rf /var/lib/etcd/member");
     expect(await user.expect(2, `quorate doctor ${nodes}`)).not.to.contain("--finish");
     expect(await user.expect(3, finish)).to.contain("that restore has ended");
-    await user.expect(0, `${inProject}quorate restore --identity ../key.txt --yes`);
+    await user.expect(0, `${inProject}quorate restore --identity ${identity} --yes`);
     await expectKept([]);
   });
 });
