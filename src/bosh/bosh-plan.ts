@@ -1,7 +1,7 @@
 // Input and output types of the planner for BOSH deployments.
 
 import type { Blocker } from "../core/blocker";
-import type { Risk } from "../core/consent/risk";
+import type { LastingConsents } from "../core/consent/row";
 import type { GateReason } from "../core/gate";
 import type { Plan } from "../core/plan";
 import type { Version } from "../core/version";
@@ -55,6 +55,7 @@ export interface EscalationPath {
 }
 
 export interface BoshObservation {
+  readonly directorUuid: string;
   /** The director's version; undefined for a development build. */
   readonly version?: Version | undefined;
   /** One message for each item that this client could not read from the director. */
@@ -91,11 +92,11 @@ export interface BoshObservation {
   readonly attempts: readonly BoshAttempt[];
   /** The escalation paths that the operator approved; undefined in a preview. */
   readonly agreed?: readonly EscalationPath[] | undefined;
-  /** The `lasting` risks of this run's previous plan. */
-  readonly lasting?: readonly Risk[] | undefined;
+  /** The `lasting` consents of this run's previous plan. */
+  readonly lasting?: LastingConsents | undefined;
   /**
-   * The last task that may have repaired an instance. It tells one outage from the next, because a reboot changes no other ID. Only read
-   * if a member of a quorum group needs repair.
+   * The last task that may have repaired an instance, or 0. It tells one outage from the next, because a reboot changes no other ID. Only
+   * read if an instance needs repair.
    */
   readonly lastRepairId?: number | undefined;
 }
@@ -141,5 +142,5 @@ export interface BoshPlan extends Plan<DiagnosedInstance, BoshStep, BoshBlockerR
    */
   readonly putOff: readonly BoshBlocker[];
   /** The accepted risks whose consent lasts to the end of the run. Default: none. */
-  readonly lasting?: readonly Risk[];
+  readonly lasting?: LastingConsents;
 }

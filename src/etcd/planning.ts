@@ -29,7 +29,7 @@ export interface EtcdPlanInput {
   /** The highest revision that the nodes' record of a restore has. */
   readonly recordedRevision?: number | undefined;
   /** Absent: no risk is accepted. */
-  readonly consents?: Consents;
+  readonly consents: Consents;
   /** The probe timeout that was used, for the advice in timeout messages. Absent: the default. */
   readonly probeTimeoutSeconds?: number | undefined;
   /** How many days before its expiry a certificate is reported. Absent: the default. */

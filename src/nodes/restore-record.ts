@@ -32,6 +32,10 @@ export const restoreRecordSchema = z.object({
     .object({ clusterId: z.string().regex(/^[0-9a-f]{1,16}$/), revision: count })
     .optional()
     .describe("The data from before the restore, and the highest revision seen in it. Absent if there was none."),
+  scope: z
+    .object({ cluster: text, day: count.optional(), machines: text.optional(), data: text.optional() })
+    .optional()
+    .describe("Digests of the cluster and the outage when the restore began. Risk IDs cover them until it has ended."),
   isRollBack: z.boolean().describe("True if the operator has agreed to discard that data."),
   wasDown: z.boolean().optional().describe("True once the restore has seen no cluster serve."),
 });

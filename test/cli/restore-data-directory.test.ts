@@ -17,7 +17,7 @@ describe("a restore from a data directory", () => {
   const pathOf = useScratchDirectory();
   const member = recordedMember();
 
-  const open = (options: object) => openSource(sessionWith(options), { kind: "latest" });
+  const open = (options: object) => openSource(sessionWith(options), { kind: "latest" }, async () => []);
 
   function sessionWith(options: object) {
     mkdirSync(pathOf("private"), { recursive: true });

@@ -90,7 +90,7 @@ describe("a restore", () => {
     const session = sessionOf([], { snapshot, ...more });
     // A stack with simulated nodes accepts no snapshot file.
     const site = { ...session.site, controlPlane: { ...controlPlane, nodes: {} } };
-    return openSource({ ...session, site }, { kind: "latest" });
+    return openSource({ ...session, site }, { kind: "latest" }, async () => []);
   }
 
   it("does not roll back a serving cluster that it could not copy [guard: roll-back-without-copy]", async () => {

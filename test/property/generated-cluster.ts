@@ -1,12 +1,12 @@
 // Generates consistent states of an etcd cluster with one to nine declared members: the voters, the leader and each member's view agree.
 
 import fc from "fast-check";
-import { Consents } from "../../src/core/consent";
 import { majorityOf } from "../../src/core/majority";
 import type { EtcdNodeView } from "../../src/etcd/assessment";
 import type { EtcdMember } from "../../src/etcd/observation";
 import type { EtcdPlanInput } from "../../src/etcd/planning";
 import { etcdRunnerNames } from "../../src/etcd/runners";
+import { testConsents } from "../consents";
 import {
   change,
   data,
@@ -135,7 +135,7 @@ export function clusterOf(spec: Spec): GeneratedCluster {
       etcd: declare(names.length, spec.runner, spec.restore === "none" ? {} : { restore: { name: "drawn", source } }),
       views,
       history: { lastRevision: spec.lastRevision, backups: [] },
-      consents: new Consents({ repairSeveral: spec.repairSeveral }),
+      consents: testConsents({ repairSeveral: spec.repairSeveral }),
       manifestDirectory: "/etc/kubernetes/manifests",
       archiveDirectory: "/var/lib/quorate/archive",
       pods: Object.fromEntries(names.map((name) => [name, pod])),

@@ -10,7 +10,7 @@ import { type BackupPolicy, defaultRetention } from "../../control-plane/backup-
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
-import { Consents } from "../../core/consent";
+import { CommandConsents } from "../../core/consent";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import type { ObjectStore } from "../object-store";
@@ -39,7 +39,7 @@ export interface BackupRequest {
   /** The cluster and the revision that the last `up` recorded. */
   readonly recorded?: ClusterPoint | undefined;
   /** Default: no risk is accepted. */
-  readonly consents?: Consents;
+  readonly consents?: CommandConsents;
 }
 
 export interface CreatedBackup {
@@ -139,7 +139,7 @@ export async function pruneFirst(request: BackupRequest): Promise<PruneResult> {
 }
 
 function admissionOf(
-  { store, recorded, consents = new Consents() }: BackupRequest,
+  { store, recorded, consents = new CommandConsents() }: BackupRequest,
   records: readonly PolicyRecord[],
 ): Admission {
   return { location: store.location, records, recorded, consents };

@@ -2,10 +2,11 @@
 // has not lost data since its last backup.
 
 import { advice, bareKey, doing, quorate } from "../../core/advice";
-import type { Consents } from "../../core/consent";
-import { nameRisk, type Risk } from "../../core/consent/risk";
-import type { EtcdNodeView } from "../../etcd/assessment";
+import type { CommandConsents } from "../../core/consent";
+import type { Risk } from "../../core/consent/risk";
+import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
+import { etcdScope } from "../../etcd/plan/assess/consent-scope";
 import { isFromFuture } from "./backup";
 import { type BackupRefusal, type ClusterPast, ifDataIsLost, planSnapshot } from "./backup-source";
 import { type Backup, type Cluster, foreignStoreProblem, ownBackups, possiblyOwnBackups } from "./ownership";
@@ -15,7 +16,7 @@ export interface Admission extends Pick<ClusterPast, "recorded"> {
   readonly location: string;
   /** The store's backups, newest first. */
   readonly records: readonly Backup[];
-  readonly consents: Consents;
+  readonly consents: CommandConsents;
 }
 
 /** Returns what the cluster must have reached before a snapshot is taken. */
@@ -24,22 +25,22 @@ export function knownPast(admission: Admission, nowMs: number): ClusterPast {
   return {
     backups: mayBeShared(backups) ? [] : backups,
     recorded: admission.recorded,
-    askConsent: (refusal, clusterId) => askConsent(admission, refusal, clusterId),
+    askConsent: (refusal, views) => askConsent(admission, refusal, views),
   };
 }
 
 /** All checks for older data report the same risk, so that one consent is enough. */
-function askConsent(admission: Admission, refusal: BackupRefusal, clusterId: string): BackupRefusal | undefined {
-  const {
-    consents,
-    records: [newest],
-    recorded,
-  } = admission;
-  const known = [newest, recorded].map((point) => `${point?.clusterId} ${point?.revision}`);
+function askConsent(
+  admission: Admission,
+  refusal: BackupRefusal,
+  views: readonly EtcdNodeView[],
+): BackupRefusal | undefined {
+  const consents = admission.consents.about(etcdScope(undefined, observedViews(views)));
+  const known = [admission.records[0], admission.recorded].map((point) => `${point?.clusterId} ${point?.revision}`);
   const summary = "back up etcd, although it has less data than before";
-  const risk: Risk = { kind: "backup-of-older-data", where: "", facts: { clusterId, known }, summary };
+  const risk: Risk = { kind: "backup-of-older-data", where: "", facts: { known }, summary };
   if (consents.accepts(risk)) return undefined;
-  const named = nameRisk(risk);
+  const named = consents.name(risk);
   // The stream prints this refusal too, but takes no consent.
   const command = doing({ kind: "accept", ids: [named.id] }, quorate("backup", "create", "--accept", named.id));
   return {
@@ -50,7 +51,11 @@ function askConsent(admission: Admission, refusal: BackupRefusal, clusterId: str
 }
 
 /** Returns why the store is not this cluster's. */
-export function admissionProblem(admission: Admission, cluster: Cluster): BackupRefusal | undefined {
+export function admissionProblem(
+  admission: Admission,
+  cluster: Cluster,
+  views: readonly EtcdNodeView[],
+): BackupRefusal | undefined {
   const { location, records } = admission;
   const proven = foreignStoreProblem(cluster, records, true);
   const problem = proven ?? foreignStoreProblem(cluster, records);
@@ -59,7 +64,7 @@ export function admissionProblem(admission: Admission, cluster: Cluster): Backup
     message: `cannot back up to ${location}: ${problem}`,
     nextStep: advice`${ifDataIsLost}; if this is another cluster or a rebuilt one, give it its own store in ${bareKey("backupPolicy")}`,
   };
-  return proven === undefined ? askConsent(admission, refusal, cluster.clusterId) : refusal;
+  return proven === undefined ? askConsent(admission, refusal, views) : refusal;
 }
 
 /** Compares the revisions in a shared store, which `knownPast` leaves out, once the snapshot has shown which backups are whose. */

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { type Advice, advice, quorate } from "../../core/advice";
-import type { Consents } from "../../core/consent";
+import type { CommandConsents } from "../../core/consent";
 import { inputError } from "../../core/errors";
 import { parsedJson } from "../../core/json";
 import { quoteWord } from "../../core/quote";
@@ -36,7 +36,7 @@ export interface BackupSecrets {
   /** Accepts an encrypted backup of the first release, which has no seal. */
   readonly isUnsealed?: boolean | undefined;
   /** Absent if the command has no --accept. */
-  readonly consents?: Consents | undefined;
+  readonly consents?: CommandConsents | undefined;
   /** The passphrase may be meant for another backup that the same command opens. */
   readonly isPassphraseOptional?: boolean | undefined;
 }

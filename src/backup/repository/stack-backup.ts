@@ -8,8 +8,9 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { ChecksumStream, transferBufferBytes } from "../../adapters/checksum-stream";
 import { advice } from "../../core/advice";
-import { Consents } from "../../core/consent";
+import { CommandConsents } from "../../core/consent";
 import { requireAccepted } from "../../core/consent/require";
+import { dayOf } from "../../core/consent/scope";
 import { inputError } from "../../core/errors";
 import type { BackupFile, BackupRecord } from "../backup";
 import { throwIfFull } from "../snapshot/file";
@@ -28,7 +29,7 @@ export async function verifyRecord(
   { folder, record }: StackBackup,
   passphrase: string | undefined,
   unsealed: boolean,
-  consents?: Consents,
+  consents?: CommandConsents,
 ): Promise<BackupRecord> {
   if (passphrase === undefined) return record;
   // guard: stack-backup-unencrypted
@@ -44,9 +45,10 @@ export async function verifyRecord(
     });
   if (sealed !== "unsealed") return sealed;
   const summary = `use the backup of ${record.takenAt}, whose origin cannot be verified`;
+  const scope = { cluster: record.clusterId, day: dayOf(Date.now() / 1000) };
   const risk = { kind: "unsealed-backup", where: "", facts: { source: JSON.stringify(record) }, summary } as const;
   // guard: stack-backup-without-seal
-  requireAccepted((consents ?? new Consents()).withRestore({ unsealed }), [risk], (accept) =>
+  requireAccepted((consents ?? new CommandConsents()).about(scope).withRestore({ unsealed }), [risk], (accept) =>
     inputError(`cannot verify the origin of the backup in ${folder}: backup.json.seal not found`, {
       hint: advice`use a newer backup, or ${consents === undefined ? "add --unsealed" : accept} if an older quorate version created this one and no other user can write to the directory`,
     }),

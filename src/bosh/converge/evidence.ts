@@ -29,13 +29,11 @@ export async function observeEvidence(
     for (const [name, answers] of await probeSilent(deployment, reach, listed, diagnoses, among, isOpen))
       probes.set(name, answers);
   };
-  let isMemberDown = false;
   for (const group of withFoundGroups(declaration, listed).quorumGroups) {
     const members = diagnoses.filter(({ instance }) => instance.group === group.group);
     // The check costs one ssh session per member.
     if (!members.some(({ condition }) => instanceNeedsRepair(condition) || condition.kind === "stopped-on-purpose"))
       continue;
-    isMemberDown = true;
     if (group.hasEtcd && reach.quorum !== undefined && !isOutage(members, 1))
       quorums.set(group.group, await reach.quorum.observeQuorum(deployment, group.group, members));
     // A single silent member needs no probe while all its peers run.
@@ -55,7 +53,7 @@ export async function observeEvidence(
       ),
       false,
     );
-  const lastRepairId = isMemberDown ? (await director.observeAllTasks(deployment)).find(isRepairTask)?.id : undefined;
+  const lastRepairId = (await director.observeAllTasks(deployment)).find(isRepairTask)?.id ?? 0;
   return { manifest: listed.manifest, otherAgents, quorums, probes, lastRepairId };
 }
 

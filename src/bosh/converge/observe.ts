@@ -35,7 +35,7 @@ export async function observeBosh(
 ): Promise<BoshObservation> {
   const { deployment } = declaration;
   const { director } = reach;
-  const { version } = await director.observeDirector();
+  const { version, uuid: directorUuid } = await director.observeDirector();
   const listedPlacements = await director.observePlacements(deployment);
   const vmCids = listedPlacements.map(({ vmCid }) => vmCid).filter((vmCid) => vmCid !== undefined);
   const tasks = await workingTasks(director, deployment, vmCids);
@@ -105,6 +105,7 @@ export async function observeBosh(
     ...observed,
     ...evidence,
     certificates: valueIn(await director.observeCertificates()),
+    directorUuid,
     version,
     unread,
     maxInFlight,

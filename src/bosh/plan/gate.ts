@@ -3,6 +3,7 @@
 
 import { advice, configKey } from "../../core/advice";
 import { Consents } from "../../core/consent";
+import { dayOf } from "../../core/consent/scope";
 import type { Disturbance } from "../../core/disturbance";
 import { gate, type Hazard, type Situation, type Standing } from "../../core/gate";
 import { attemptsOn } from "../attempt";
@@ -19,9 +20,12 @@ import { trialHazards } from "./trial";
 
 type GatedInstance = DeploymentCase & DiagnosedInstance;
 
-export function consentsOf({ declaration, observation: { lasting } }: DeploymentCase): Consents {
-  const { accept, repairSeveral } = declaration;
-  return new Consents({ accept, repairSeveral, mustRun: declaration.mustRun.map(instanceName), lasting });
+export function consentsOf({ declaration, observation }: DeploymentCase): Consents {
+  const { accept, repairSeveral, deployment } = declaration;
+  const { directorUuid, lastRepairId, quorums, lasting } = observation;
+  const times = [...quorums.values()].flatMap((own) => (own.kind === "known" ? (own.timeSeconds ?? []) : []));
+  const scope = { cluster: `${directorUuid} ${deployment}`, day: dayOf(...times), machines: `${lastRepairId}` };
+  return new Consents(scope, { accept, repairSeveral, mustRun: declaration.mustRun.map(instanceName), lasting });
 }
 
 /** Returns the instances whose steps must not run, by name, each with its blockers. The deployment's name stands for its own steps. */

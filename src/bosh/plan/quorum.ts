@@ -8,7 +8,7 @@
 //   works     too few work                       is refused
 
 import { type Advice, advice, quorate } from "../../core/advice";
-import { monthOf, type Risk, severalDownRisk } from "../../core/consent/risk";
+import { type Risk, severalDownRisk } from "../../core/consent/risk";
 import type { Hazard } from "../../core/gate";
 import { majorityOf } from "../../core/majority";
 import type { BoshBlocker, BoshBlockerReason, BoshCause, DiagnosedCase, QuorumGroup } from "../bosh-plan";
@@ -76,8 +76,7 @@ export function voteHazard(
     member === undefined ? "an undeclared member" : instanceName(member.instance),
   );
   if (left >= needed) {
-    const timeSeconds = quorum?.kind === "known" ? (quorum.timeSeconds ?? 0) : 0;
-    const outage = `${observation.lastRepairId ?? 0} ${monthOf(timeSeconds)}`;
+    const outage = [target.vmCid, ...failing.map(({ member }) => member?.vmCid)].sort().join();
     const risk = severalDownRisk({ cluster: declaration.deployment, members: [where, ...names].sort(), outage });
     return blocked(
       "several-nodes-down",

@@ -1,7 +1,7 @@
 // Opens a source with the command's consents, and asks on a terminal about each risk that refuses it.
 
 import { adviceText } from "../../core/advice";
-import type { Consents } from "../../core/consent";
+import type { CommandConsents } from "../../core/consent";
 import { acceptedText, unusedIdNotes } from "../../core/consent/ids";
 import type { AcceptedRisk } from "../../core/consent/risk";
 import { isRecoveryError } from "../../core/errors";
@@ -22,7 +22,7 @@ export async function openWithConsent<T>(
   context: CommandContext,
   command: string,
   options: ConsentOptions & Parameters<typeof askForRisks>[1],
-  open: (consents: Consents) => Promise<T>,
+  open: (consents: CommandConsents) => Promise<T>,
 ): Promise<Opened<T>> {
   const { accept = [] } = options;
   const consents = sourceConsents(options);

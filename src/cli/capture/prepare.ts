@@ -5,7 +5,7 @@ import { systemClock } from "../../adapters/system-clock";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
 import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
 import { type Advice, advice, quorate } from "../../core/advice";
-import type { Consents } from "../../core/consent";
+import type { CommandConsents } from "../../core/consent";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { findingSentence, nextStepLine } from "../../core/finding-text";
@@ -45,7 +45,7 @@ export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions, P
   /** Default: refuse. */
   readonly ifBroken?: BrokenClusterMode;
   /** If true, members on other machines are taken to be gone. */
-  readonly consents?: Consents;
+  readonly consents?: CommandConsents;
   /** Default: the nodes that the options name are observed. */
   readonly seen?: DiscoveredControlPlane;
 }

@@ -113,7 +113,10 @@ async function restorePki(context: CommandContext, options: RestoreOptions): Pro
     const restore: PkiRestore = { ...selection, ...archive };
     const consents = sourceConsents(options);
     const summary = "replace the node's CAs with those of the backup";
-    if (isReplacing) consents.accepts({ kind: "replace-files", where: node, facts: { source: backup.id }, summary });
+    if (isReplacing)
+      consents
+        .about({ cluster: backup.id })
+        .accepts({ kind: "replace-files", where: node, facts: { source: backup.id }, summary });
     for (const line of consentLines(options.accept, consents.accepted)) context.stderr.write(`${line}\n`);
     if (options.previewOnly === true) {
       writeData(process.stdout, renderStep(restorePkiStep(restore)));

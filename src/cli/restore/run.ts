@@ -114,8 +114,9 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
       const found = isResuming(options) ? await sourceToResume(session, await observe()) : {};
       if (found === undefined) return undefined;
       const own = { ...session, options: { ...options, ...found, consents } };
-      source = await openSource(own, point);
-      const observations = await observe();
+      let observing: ReturnType<typeof observe> | undefined;
+      source = await openSource(own, point, () => (observing = observe()));
+      const observations = await (observing ?? observe());
       return { found, source, observations, named: nameRestore(own, source, observations) };
     });
     const consented = { accept, ...acceptedField([...(options.accepted ?? []), ...accepted]) };

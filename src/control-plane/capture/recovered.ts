@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { idsOf } from "../../certificates/key-material";
 import { advice, quorate } from "../../core/advice";
-import { nameRisk } from "../../core/consent/risk";
 import { blockedError } from "../../core/errors";
 import { objectAt } from "../../core/json";
 import { hostOfUrl } from "../../core/url";
@@ -77,7 +76,9 @@ function identityDoubts({ declared, history, live, observations }: Recovered): r
 export function newClusterConsent({ history, live, observations }: Recovered): string | undefined {
   const input = etcdInputOf(live, observations, history, () => []);
   const risk = input && findAdoptions(assess(input).input).find(({ isServing }) => isServing)?.risk;
-  return risk?.kind === "adopt-cluster" && risk.facts.discarded.length === 0 ? nameRisk(risk).id : undefined;
+  return risk?.kind === "adopt-cluster" && risk.facts.discarded.length === 0
+    ? input?.consents.name(risk).id
+    : undefined;
 }
 
 /** Returns the edits in the project that `up` has not applied, and that the nodes do not have. */

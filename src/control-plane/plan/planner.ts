@@ -87,7 +87,8 @@ export class Planner {
   readonly memory: ClusterMemory;
   private lastEtcdInput: EtcdPlanInput | undefined;
   private hasTakenBack = false;
-  private lasting: Consents["lasting"] = [];
+  private lasting: Consents["lasting"] | undefined;
+  private observed: readonly NodeObservation[] = [];
   private progress = atStart;
   private readonly keptPods: ClassifyFacts["keptPods"] = new Map();
   private readonly agreed: AgreedPlan;
@@ -115,6 +116,9 @@ export class Planner {
     this.options = { ...this.options, controlPlane: withSetAsideNodes(this.declared, seen) };
     const observed = this.options.declares === undefined ? seen : withOwnRecords(this.options.controlPlane, seen);
     this.progress = progress;
+    this.observed = observed;
+    // An adoption changes the recorded identity. The IDs that were printed with its own must stay valid.
+    this.lasting = this.newConsents().lasting;
     this.memory.observe(observed, () => this.inputFor(observed));
     const facts = this.factsFor(observed);
     const passes: readonly Pass[] = [
@@ -163,7 +167,8 @@ export class Planner {
   private newConsents(): Consents {
     const { controlPlane, onlyNodes, request } = this.options;
     const restore = { isCommand: request !== undefined };
-    return consentsOf(controlPlane, { restore, lasting: this.lasting, hasTakenBack: this.hasTakenBack, onlyNodes });
+    const input = { controlPlane, observations: this.observed, history: this.memory.recorded };
+    return consentsOf(input, { restore, lasting: this.lasting, hasTakenBack: this.hasTakenBack, onlyNodes });
   }
 
   private proposeRepairs(observed: readonly NodeObservation[]): Pass {

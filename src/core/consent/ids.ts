@@ -3,7 +3,8 @@
 import type { Blocker } from "../blocker";
 import { type Finding, note } from "../finding";
 import type { AcceptedRisk, NamedRisk } from "./risk";
-import { type GivenConsents, riskTable } from "./table";
+import type { GivenConsents } from "./row";
+import { riskTable } from "./table";
 
 /** A plan or a result. */
 export interface RiskOutcome {

@@ -3,7 +3,7 @@
 import { type Advice, acceptRisks } from "../advice";
 import type { RecoveryError } from "../errors";
 import type { Consents } from "./index";
-import { nameRisk, type Risk } from "./risk";
+import type { Risk } from "./risk";
 
 /** @throws the error of `refuse` unless all risks are accepted. `accept` is the instruction to accept the open ones. */
 export function requireAccepted(
@@ -11,7 +11,7 @@ export function requireAccepted(
   risks: readonly Risk[],
   refuse: (accept: Advice) => RecoveryError,
 ): void {
-  const open = risks.filter((risk) => !consents.accepts(risk)).map(nameRisk);
+  const open = risks.filter((risk) => !consents.accepts(risk)).map((risk) => consents.name(risk));
   if (open.length === 0) return;
   throw Object.assign(refuse(acceptRisks(open.map(({ id }) => id))), { risks: open });
 }

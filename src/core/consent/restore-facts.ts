@@ -12,7 +12,7 @@ export interface RestoreRiskFacts {
     readonly isLeftOver: boolean;
   };
   "repeat-restore": { readonly name: string };
-  "member-gone": { readonly peerUrl: string; readonly recordedCluster: string | undefined };
+  "member-gone": { readonly peerUrl: string };
   "other-members": { readonly source: string; readonly declared: readonly string[] };
   "foreign-source": { readonly source: string; readonly recorded: string };
   "unsealed-backup": { readonly source: string };

@@ -1,29 +1,21 @@
 // The rows of the table of consents for the risks of a restore.
 
 import type { RestoreConsents, RestoreRiskFacts } from "./restore-facts";
-import type { Risk } from "./risk";
-
-type Given = { readonly restore?: RestoreConsents | undefined };
-
-type Rows = {
-  readonly [Kind in keyof RestoreRiskFacts]: {
-    readonly meaning: string;
-    readonly facts: string;
-    readonly aliases: readonly { name: string; scope: string; covers(risk: Risk<Kind>, given: Given): boolean }[];
-  };
-};
+import type { GivenConsents, Row } from "./row";
+import { ofData } from "./scope";
 
 function alias(name: string, scope: string, isSet: (restore: RestoreConsents) => boolean | undefined) {
-  return { name, scope, covers: (_risk: unknown, { restore = {} }: Given): boolean => isSet(restore) === true };
+  return { name, scope, covers: (_risk: unknown, { restore = {} }: GivenConsents): boolean => isSet(restore) === true };
 }
 
 const otherCluster = alias("--other-cluster", "all", (given) => given.isCommand && given.otherCluster);
 
-export const restoreRows: Rows = {
+export const restoreRows: { readonly [Kind in keyof RestoreRiskFacts]: Row<Kind> } = {
   "discard-data": {
     meaning:
       "A restore replaces data that is newer than its source, is from another cluster, or cannot be compared with the source.",
     facts: "the source, the cluster whose data is replaced, and its revision unless it has a quorum",
+    outage: ofData,
     aliases: [
       {
         name: "--roll-back",
@@ -56,31 +48,37 @@ export const restoreRows: Rows = {
   "repeat-restore": {
     meaning: "A rollback repeats a restore that has ended, and discards every write since then.",
     facts: "the earlier restore",
+    outage: ofData,
     aliases: [],
   },
   "member-gone": {
     meaning: "A restore leaves out a member that is on no declared node. If it still runs, there will be two clusters.",
-    facts: "the member's peer URL, and the recorded cluster ID",
+    facts: "the member's peer URL",
+    outage: ofData,
     aliases: [otherCluster, alias("etcd.restore.otherCluster", "all", (given) => given.otherCluster)],
   },
   "other-members": {
     meaning: "The source lists other members than the declaration or the inventory, so it may be from another cluster.",
     facts: "the source and the declared members",
+    outage: ofData,
     aliases: [otherCluster, alias("otherCluster", "in a RecoveryInventory", (given) => given.otherCluster)],
   },
   "foreign-source": {
     meaning: "A data directory, or a backup for `--files-only`, has another kube-system namespace than the stack.",
     facts: "the source and the recorded UID",
+    outage: ofData,
     aliases: [otherCluster],
   },
   "unsealed-backup": {
     meaning: "An encrypted backup has no seal, so any user who can write to its directory could have replaced it.",
     facts: "the backup's record",
+    outage: ["day"],
     aliases: [alias("--unsealed", "all", (given) => given.unsealed)],
   },
   "drop-settings": {
     meaning: "A restore writes the declared manifests and configuration files, although the backup has others.",
     facts: "the source and the settings that differ",
+    outage: ofData,
     aliases: [
       alias("--settings declared", "all", (given) => given.isCommand && given.settings === "declared"),
       alias("etcd.restore.source.files.settings", "all", (given) => given.settings === "declared"),
@@ -89,6 +87,7 @@ export const restoreRows: Rows = {
   "replace-files": {
     meaning: "A backup's CAs, keys or settings replace those on a node. Only these flags and keys request that.",
     facts: "the backup",
+    outage: ofData,
     aliases: [
       alias("--replace-authorities", "the CAs of one node", (given) => given.replaceAuthorities),
       alias("--files replace", "all", (given) => given.isCommand && given.files === "replace"),
@@ -99,11 +98,13 @@ export const restoreRows: Rows = {
     meaning:
       "A restore does not check that the nodes have the CA and the keys of its data. Only the flag requests that.",
     facts: "the source",
+    outage: ofData,
     aliases: [alias("--files none", "all", (given) => given.files === "none")],
   },
   "disable-etcd-auth": {
     meaning: "A restore turns off etcd's authentication. Only the flag requests that.",
     facts: "the source",
+    outage: ofData,
     aliases: [alias("--disable-etcd-auth", "all", (given) => given.disableEtcdAuth)],
   },
 };

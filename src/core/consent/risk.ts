@@ -1,6 +1,5 @@
-// A risk is a harm that a step may do, and that the operator may accept. Its ID covers its facts, so a consent ends when they change.
+// A risk is a harm that a step may do, and that the operator may accept. Its ID covers its facts and its scope, so a consent ends when they change.
 
-import { createHash } from "node:crypto";
 import { z } from "zod";
 import type { DiscardDetails, RestoreRiskFacts } from "./restore-facts";
 
@@ -11,7 +10,7 @@ interface FileFacts {
   readonly changedAt: number | undefined;
 }
 
-/** Kind of risk -> its facts. They must stay the same while the step waits, differ in a later outage, and contain no secret. */
+/** Kind of risk -> its facts. They must stay the same while the step waits, and contain no secret. See `outage` in the table. */
 interface RiskFacts extends RestoreRiskFacts {
   /** `incarnation` identifies the process, VM or data as it is now, such as a container ID. */
   "no-reason": { readonly subject: string; readonly incarnation: string };
@@ -31,14 +30,19 @@ interface RiskFacts extends RestoreRiskFacts {
   "needed-vote": { readonly incarnation: string; readonly lastRepairId: number | undefined };
   "unexplained-stop": { readonly taskIds: readonly number[] };
   /** `known` lists the cluster IDs and revisions that etcd had reached. The live revision would change with every write. */
-  "backup-of-older-data": { readonly clusterId: string; readonly known: readonly string[] };
+  "backup-of-older-data": { readonly known: readonly string[] };
   "adopt-cluster": AdoptedCluster;
   "adopt-emptied": AdoptedCluster;
   "adopt-revision": AdoptedCluster;
   "keep-cluster": AdoptedCluster;
   "adopt-keys": { readonly keyIds: readonly string[]; readonly recorded: readonly string[] };
-  "replace-member": { readonly memberId: string; readonly month: string };
-  "former-host": { readonly subject: string; readonly hosts: readonly string[]; readonly members: readonly string[] };
+  "replace-member": { readonly memberId: string; readonly revision: number | undefined };
+  "former-host": {
+    readonly subject: string;
+    readonly hosts: readonly string[];
+    readonly members: readonly string[];
+    readonly changedAt: number | undefined;
+  };
   "last-copy": { readonly subject: string; readonly incarnation: string };
   "data-switch": { readonly from: string; readonly to: string; readonly changedAt: number | undefined };
   "unproven-manifest": { readonly pod: string; readonly incarnation: string; readonly triedOn: string };
@@ -83,7 +87,11 @@ export type Risk<Kind extends RiskKind = RiskKind> = {
 }[Kind];
 
 export const namedRiskSchema = z.object({
-  id: z.string().describe("The value for `--accept` and `accept`. It changes with the facts of the risk."),
+  id: z
+    .string()
+    .describe(
+      "The value for `--accept` and `accept`. It changes with the cluster, the outage and the facts of the risk.",
+    ),
   kind: z.string().describe("The stable name of the kind of risk, such as last-copy."),
   where: z.string().describe("The affected node or instance. Empty for the whole cluster."),
   summary: z.string().describe("What a consent allows."),
@@ -103,21 +111,7 @@ export const acceptSchema = z
   .optional()
   .describe("The IDs of the risks that `up` may take, as its refusals print them. Default: none.");
 
-export function nameRisk({ kind, where, facts, summary }: Risk): NamedRisk {
-  const sorted = Object.entries(facts)
-    .filter(([, value]) => value !== undefined)
-    .sort(([a], [b]) => (a < b ? -1 : 1));
-  const digest = createHash("sha256").update(JSON.stringify([kind, where, sorted]));
-  return { id: `${kind}-${digest.digest("hex").slice(0, 10)}`, kind, where, summary };
-}
-
 export function severalDownRisk(facts: RiskFacts["several-down"]): Risk {
   const summary = `repair one member at a time, although several have failed: ${facts.members.join(", ")}`;
   return { kind: "several-down", where: "", facts, summary };
-}
-
-/** Returns the UTC month of a Unix time. As a fact, it ends a consent that no run has used. */
-export function monthOf(timeSeconds: number): string {
-  const time = new Date(timeSeconds * 1000);
-  return `${time.getUTCFullYear()}-${time.getUTCMonth() + 1}`;
 }

@@ -2,49 +2,10 @@
 // The keys that name a cluster, a revision, a member or a CA are also inputs of the assessment. No rule reads the others.
 
 import { isSameVersion } from "../version";
-import type { RestoreConsents } from "./restore-facts";
 import { restoreRows } from "./restore-risks";
 import type { Risk, RiskKind } from "./risk";
-
-/** The consents of one run, from the command line and the declaration. */
-export interface GivenConsents {
-  readonly restore?: RestoreConsents | undefined;
-  readonly accept?: readonly string[] | undefined;
-  /** The `lasting` risks of the run's earlier plans. */
-  readonly lasting?: readonly Risk[] | undefined;
-  readonly repairSeveral?: boolean | undefined;
-  readonly mustRun?: readonly string[] | undefined;
-  readonly acceptOlder?: boolean | undefined;
-  /** The next two are `etcd.acceptCluster` and `etcd.acceptRevision`, if they have selected the cluster that the plan keeps. */
-  readonly keptCluster?: string | undefined;
-  readonly keptRevision?: number | undefined;
-  readonly replaceMemberIds?: readonly (string | undefined)[] | undefined;
-  readonly acceptAuthorities?: readonly string[] | undefined;
-  /** The nodes selected with `--node`. */
-  readonly onlyNodes?: readonly string[] | undefined;
-  /** True once this run has taken a file back. */
-  readonly hasTakenBack?: boolean;
-  readonly allowRollback?: readonly { pod?: string | undefined; file?: string | undefined; from: string }[] | undefined;
-}
-
-/** A flag or key that accepts risks without naming their IDs. */
-interface Alias<Kind extends RiskKind> {
-  /** As the operator writes it. */
-  readonly name: string;
-  /** Which risks of this kind it accepts, for the reference page. */
-  readonly scope: string;
-  covers(risk: Risk<Kind>, given: GivenConsents): boolean;
-}
-
-interface Row<Kind extends RiskKind> {
-  /** What can go wrong, in full sentences. */
-  readonly meaning: string;
-  /** The facts that the ID covers. */
-  readonly facts: string;
-  readonly aliases: readonly Alias<Kind>[];
-  /** Only for a risk whose facts the accepted steps change. Checks whether `risk` is what remains of `accepted`, in the same run. */
-  remainsOf?(risk: Risk<Kind>, accepted: Risk): boolean;
-}
+import type { Alias, GivenConsents, Row } from "./row";
+import { ofMachines } from "./scope";
 
 /** Rules report no risk for the nodes that a run leaves out. */
 const selectedNodes = {
@@ -62,6 +23,7 @@ const fileRollback: Alias<"untested-edit" | "revert-file" | "overwrite-key"> = {
 
 const ofAdoption = {
   facts: "the kept cluster, the other clusters on the nodes, and the cluster and revision in the stack's state",
+  outage: ["day"] as const,
   aliases: [
     {
       name: "etcd.acceptCluster",
@@ -81,12 +43,14 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "no-reason": {
     meaning: "A step disturbs something that works, although no fault, edit or drift calls for it.",
     facts: "the process, VM or data as it is now",
+    outage: ofMachines,
     aliases: [],
   },
   "several-down": {
     meaning:
       "Members of etcd are repaired one at a time while several are down. Their common cause could take down another one, and the quorum with it. The consent lasts to the end of the run, unless another member fails.",
-    facts: "the failed members, their IDs and data (on BOSH: the last task that repaired an instance), and the month",
+    facts: "the failed members, with their IDs and data or their VMs",
+    outage: ofMachines,
     aliases: [
       { name: "repairSeveral", scope: "in every outage", covers: (_, { repairSeveral }) => repairSeveral === true },
       {
@@ -110,6 +74,7 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning:
       "A BOSH VM is rebooted or replaced, although the diagnosis says that this will not help. It is tried on one VM first.",
     facts: "the cause and the VMs",
+    outage: ofMachines,
     aliases: [],
     remainsOf: ({ where, facts }, first) =>
       first.kind === "defeated-remedy" && first.where === where && first.facts.code === facts.code,
@@ -117,12 +82,14 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "failed-trial": {
     meaning: "A repair that did not help one BOSH VM is tried on the next. The first VM goes last.",
     facts: "the instance that was not helped, and its VM",
+    outage: ofMachines,
     aliases: [],
   },
   "needed-vote": {
     meaning:
       "A BOSH VM is rebooted or replaced, although its member may vote and the group has no quorum without it. Its persistent disk is kept.",
     facts: "the VM and the step; for a reboot, also the last task that repaired an instance",
+    outage: ["day"],
     aliases: [],
     remainsOf: ({ where, facts }, first) =>
       first.kind === "needed-vote" && first.where === where && first.facts.incarnation === facts.incarnation,
@@ -131,6 +98,7 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning:
       "A BOSH instance that an unfinished task left stopped is started, although a later task may have been meant to keep it stopped.",
     facts: "the instance and both tasks",
+    outage: [],
     aliases: [
       {
         name: "mustRun",
@@ -142,7 +110,8 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "backup-of-older-data": {
     meaning:
       "etcd is backed up although it has less data than before. That backup becomes the newest, and retention can later remove those with the lost data.",
-    facts: "the cluster, the newest backup and the recorded revision",
+    facts: "the newest backup and the recorded revision",
+    outage: ["day", "data"],
     aliases: [
       {
         name: "--accept-older",
@@ -173,6 +142,7 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning:
       "The stack adopts a new CA or service account key. Kubeconfigs, workers and tokens that depend on the old one stop working.",
     facts: "the new keys and the recorded ones",
+    outage: ["day"],
     aliases: [
       {
         name: "certificates.acceptAuthorities",
@@ -184,7 +154,8 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "replace-member": {
     meaning:
       "An etcd member is replaced without proof that its data is damaged, or without a copy of data that differs.",
-    facts: "the member's ID and the month",
+    facts: "the member's ID, and the revision at which it fails to start",
+    outage: ofMachines,
     aliases: [
       {
         name: "etcd.replaceMemberIds",
@@ -192,15 +163,18 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
         covers: ({ facts }, { replaceMemberIds = [] }) => replaceMemberIds.includes(facts.memberId),
       },
     ],
+    remainsOf: ({ facts }, first) => first.kind === "replace-member" && first.facts.memberId === facts.memberId,
   },
   "former-host": {
     meaning: "A working manifest, file or certificate is changed to name a host that is no longer an etcd member.",
-    facts: "the file, the hosts and etcd's member list",
+    facts: "the file and when it was changed, the hosts, and etcd's member list",
+    outage: ofMachines,
     aliases: [],
   },
   "last-copy": {
     meaning: "A step stops the last working copy of a service that normally has several.",
     facts: "the running process or VM",
+    outage: ofMachines,
     aliases: [
       {
         name: "--node",
@@ -212,21 +186,25 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "data-switch": {
     meaning: "etcd starts on another directory than the one that it last used, which may have newer data.",
     facts: "both directories, and when the manifest was changed",
+    outage: [],
     aliases: [],
   },
   "unproven-manifest": {
     meaning: "A running pod gets a manifest that has failed on another node, or may have.",
     facts: "the running container, and the other node",
+    outage: ofMachines,
     aliases: [selectedNodes],
   },
   unverified: {
     meaning: "A manifest or encryption configuration that was found in a broken cluster replaces one that works.",
     facts: "the running container",
+    outage: ofMachines,
     aliases: [],
   },
   "rejected-file": {
     meaning: "A file is written again, although its reader failed with it and it was taken back.",
     facts: "the failed attempt",
+    outage: [],
     aliases: [
       {
         name: "--node",
@@ -239,17 +217,20 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "restart-without-peers": {
     meaning: "A working program restarts to load a file, while another node could not take over.",
     facts: "the file, the unhealthy node, and the running processes",
+    outage: ofMachines,
     aliases: [selectedNodes],
   },
   "untested-edit": {
     meaning:
       "An edit of the kubelet or the runtime goes to a further node. It can break pods, which `up` does not test.",
     facts: "the live file and the edit",
+    outage: [],
     aliases: [fileRollback, selectedNodes],
   },
   "revert-setting": {
     meaning: "A pod goes back to an older version, or loses a flag that stored data or issued tokens depend on.",
     facts: "both values, and when the manifest was changed",
+    outage: [],
     aliases: [
       {
         name: "allowRollback",
@@ -264,12 +245,14 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "revert-file": {
     meaning: "A working file is reverted that an upgrade, a change of members or a person has rewritten.",
     facts: "the live file",
+    outage: [],
     aliases: [fileRollback],
   },
   "revert-change": {
     meaning:
       "A working manifest, or the tighter mode or owner of a node's files, is reverted. That may weaken access control or auditing, or have an effect that `up` cannot check.",
     facts: "the manifest or the files, and when each was changed",
+    outage: [],
     aliases: [],
     remainsOf: ({ where, facts }, first) =>
       first.kind === "revert-change" &&
@@ -279,6 +262,7 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "overwrite-key": {
     meaning: "A valid key, CA or encryption configuration is replaced by the declared one.",
     facts: "the live file",
+    outage: [],
     aliases: [fileRollback],
   },
 };

@@ -99,7 +99,7 @@ function withAcceptedReplacements(given: EtcdPlanInput, planning: Planning): Pla
     .filter(({ state }) => ["start-failed", "crash-looping", "corrupt", "quarantined"].includes(state))
     .flatMap(({ node }) => {
       const id = etcdOf(planning, node)?.data.identity?.memberId;
-      return id !== undefined && given.consents?.accepts(replacementRisk(planning, node, id)) ? [id] : [];
+      return id !== undefined && given.consents.accepts(replacementRisk(planning, node, id)) ? [id] : [];
     });
   if (accepted.length === 0) return planning;
   const replaceMemberIds = [...(given.etcd.replaceMemberIds ?? []), ...accepted];

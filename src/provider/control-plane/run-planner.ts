@@ -18,7 +18,7 @@ export function plannerFor(
   more: Partial<PlannerOptions>,
 ) {
   const recorded = recordedState(context.recorded);
-  const keys = new BackupKeySearch(controlPlane, process.env);
+  const keys = new BackupKeySearch(controlPlane, recorded, process.env);
   const files = new BackupFileComparison(controlPlane, recorded, context.restoreFiles);
   const data = new RestoreDataComparison(controlPlane, recorded);
   const planner = new Planner({

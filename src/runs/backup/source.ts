@@ -13,7 +13,7 @@ import {
 import type { DataRequest, DataSources, OpenedData } from "../../backup/repository/open-data";
 import { backupPolicySchema } from "../../control-plane/backup-policy";
 import { advice, bareKey, declarationFile } from "../../core/advice";
-import { Consents } from "../../core/consent";
+import { CommandConsents } from "../../core/consent";
 import type { RestoreConsents } from "../../core/consent/restore-facts";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
@@ -25,11 +25,11 @@ export interface ConsentOptions
   extends Pick<RestoreConsents, "otherCluster" | "unsealed" | "replaceAuthorities" | "disableEtcdAuth" | "files"> {
   readonly accept?: readonly string[] | undefined;
   /** Set by a command that takes --accept and lists its accepted risks. */
-  readonly consents?: Consents | undefined;
+  readonly consents?: CommandConsents | undefined;
 }
 
-export function sourceConsents(options: ConsentOptions): Consents {
-  return options.consents ?? new Consents({ accept: options.accept, restore: { ...options, isCommand: true } });
+export function sourceConsents(options: ConsentOptions): CommandConsents {
+  return options.consents ?? new CommandConsents({ accept: options.accept, restore: { ...options, isCommand: true } });
 }
 
 export interface SourceOptions extends IdentityOptions, ConsentOptions {

@@ -97,7 +97,7 @@ async function examineDeclared(
     wish,
   );
   const observations = withoutRetired(declared, observed);
-  const keys = new BackupKeySearch(controlPlane, process.env);
+  const keys = new BackupKeySearch(controlPlane, readHistory(), process.env);
   await keys.update(observations);
   const history = { ...readHistory(), ...keys.found };
   const nextStep = advice`run ${quorate("preview")} to see the repair plan`;

@@ -4,8 +4,8 @@ import { type DiscoveredControlPlane, discoverControlPlane } from "../../control
 import { findLeftOutMembers } from "../../control-plane/discover/left-out";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
 import { planLive } from "../../control-plane/doctor/live-plan";
+import { consentsOf } from "../../control-plane/plan/consents";
 import { actionsOf } from "../../core/advice";
-import { nameRisk } from "../../core/consent/risk";
 import type { RestoreAction } from "../../core/next-action";
 import { hostOfUrl } from "../../core/url";
 import { observedViews } from "../../etcd/assessment";
@@ -43,7 +43,7 @@ export async function offersWithoutDead(
   if (dead.length === 0 || hasQuorum) return [];
   const known = { mayLeaveOut: true };
   const rest = await discoverControlPlane(withoutNodes(nodes, dead), nodeObserver(), undefined, known);
-  const accept = leftOutRisks(rest).map((risk) => nameRisk(risk).id);
+  const accept = leftOutRisks(rest).map((risk) => consentsOf(rest).name(risk).id);
   const [offer] = accept.length === 0 ? [] : findSources(rest);
   return offer === undefined ? [] : [{ ...onlyIfGone(offer, dead), accept, caution: beforePowerOn(dead) }];
 }

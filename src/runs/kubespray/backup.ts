@@ -5,15 +5,17 @@ import { join } from "node:path";
 import { registerExitCommand } from "../../adapters/exit-command";
 import { scratchDirectory } from "../../adapters/private-directory";
 import { namedBackup, type PointRequest } from "../../backup/journal/point-in-time";
+import type { Cluster } from "../../backup/plan/ownership";
 import { listPolicyBackups, requireKeyFor } from "../../backup/repository";
 import { readBackupFiles } from "../../backup/repository/backup-files";
 import { openStore } from "../../backup/repository/open-store";
 import { foreignMembers } from "../../backup/snapshot/origin";
 import { advice } from "../../core/advice";
-import { Consents } from "../../core/consent";
+import { CommandConsents, type Consents } from "../../core/consent";
 import { acceptedField } from "../../core/consent/ids";
 import { requireAccepted } from "../../core/consent/require";
 import type { AcceptedRisk } from "../../core/consent/risk";
+import { dayOf, digestOf, type Scope } from "../../core/consent/scope";
 import { blockedError, isRecoveryError } from "../../core/errors";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { otherMembersRisk } from "../../etcd/plan/restore/member-risks";
@@ -100,8 +102,8 @@ async function decrypt(order: LoadedRecoveryOptions, result: Proven, source: Bac
   // Even if only the certificates are used, the snapshot shows their cluster and the encryption keys that it needs.
   const point = await writePoint(opened, await pointOf(source, opened), snapshot);
   const { record, revision } = point;
-  const { accept, otherCluster, consents = new Consents({ accept, restore: { otherCluster } }) } = source;
-  requireSiteCluster(order, snapshot, record.id, consents);
+  const { accept, otherCluster, consents = new CommandConsents({ accept, restore: { otherCluster } }) } = source;
+  requireSiteCluster(order, snapshot, record.id, consents.about(recoveryScope(order, record, source.nowMs)));
   const files = new Map<string, string>();
   if (suppliesSnapshot(source)) files.set(decryptedSnapshot, snapshot);
   const isDataRestored = suppliesSnapshot(source) && isRestore(result);
@@ -143,6 +145,16 @@ function encryptedValuesIn(file: string) {
   } finally {
     keys.close();
   }
+}
+
+/** An inventory has no identity, so the cluster is the backup's, on the inventory's hosts. The broken hosts mark the outage. */
+function recoveryScope({ request, facts }: LoadedRecoveryOptions, record: Cluster, nowMs: number): Scope {
+  const { clusterId, identity } = record;
+  return {
+    cluster: digestOf([identity?.kubeSystem?.uid, clusterId, identity?.etcdCas]),
+    day: dayOf(nowMs / 1000),
+    machines: digestOf([request.brokenEtcd, request.replacements, facts?.hosts.map(({ member }) => member?.id)]),
+  };
 }
 
 /** The store and the inventory are separate inputs, so they may belong to different clusters. */

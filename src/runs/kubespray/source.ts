@@ -1,7 +1,7 @@
 // Describes the backup that a kubespray recovery uses, for `quorate inventory` and RecoveryInventory. backup.ts opens it.
 
 import type { StoreDeclaration } from "../../control-plane/backup-policy";
-import type { Consents } from "../../core/consent";
+import type { CommandConsents } from "../../core/consent";
 import { type BackupChoice, suppliesSnapshot } from "../../kubespray/read/backup-choice";
 import type { RecoveryResult } from "../../kubespray/recovery";
 
@@ -14,7 +14,7 @@ export interface BackupSource extends BackupChoice {
   readonly otherCluster?: boolean | undefined;
   readonly accept?: readonly string[] | undefined;
   /** The consents of a command. Default: those of the two fields above. */
-  readonly consents?: Consents | undefined;
+  readonly consents?: CommandConsents | undefined;
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
   /** The time that "10m ago" is relative to. */

@@ -1,7 +1,8 @@
 // Gives the planner the backups' copies of key files. The backups are opened only when a file has no other copy.
 
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import type { KeyHistory } from "../../control-plane/plan/history";
+import { consentsOf } from "../../control-plane/plan/consents";
+import type { KeyHistory, RecordedState } from "../../control-plane/plan/history";
 import { type KeyPlan, planKeyFiles } from "../../control-plane/plan/keys/files";
 import { isEncryption } from "../../control-plane/plan/keys/states";
 import type { NodeObservation } from "../../nodes/observation";
@@ -12,6 +13,7 @@ export class BackupKeySearch {
 
   constructor(
     private readonly controlPlane: ControlPlaneDeclaration,
+    private readonly recorded: RecordedState,
     private readonly env: NodeJS.ProcessEnv,
   ) {}
 
@@ -23,8 +25,9 @@ export class BackupKeySearch {
     const mayStopRestore = ({ states }: KeyPlan) =>
       controlPlane.etcd?.restore !== undefined &&
       states.some((file) => file.state === "changed" && isEncryption(file, controlPlane));
+    const consents = consentsOf({ controlPlane, observations, history: this.recorded });
     const wanted = Object.keys(controlPlane.nodes)
-      .map((node) => planKeyFiles({ controlPlane, observations, history: {} }, node))
+      .map((node) => planKeyFiles({ controlPlane, observations, history: {}, consents }, node))
       .filter((plan) => plan.blockers.some(({ reason }) => reason === "key-file-lost") || mayStopRestore(plan))
       .flatMap(({ states }) => states.filter(({ state }) => state === "lost" || state === "changed"));
     const names = wanted.map(({ node, path }) => `${node} ${path}`);

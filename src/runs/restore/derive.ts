@@ -9,6 +9,7 @@ import { withBackupFiles, withManifestsOf } from "../../control-plane/discover/b
 import { unlistedNodes } from "../../control-plane/discover/left-out";
 import { findLostPods } from "../../control-plane/discover/manifests";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
+import { scopeOf } from "../../control-plane/plan/consents";
 import { lockBlockers } from "../../control-plane/plan/machines/node-blockers";
 import { findOpenRecord, recordedMembers } from "../../control-plane/plan/restore/unfinished";
 import { type Advice, acceptRisks, advice, quorate } from "../../core/advice";
@@ -52,7 +53,7 @@ export async function deriveControlPlane(
       });
     const members = dead.flatMap((node) => named.controlPlane.etcd?.members[node] ?? []);
     const risks = members.map((member) => memberGoneRisk(peerUrlsOf(member)));
-    requireAccepted(sourceConsents(options), risks, refuse);
+    requireAccepted(sourceConsents(options).about(scopeOf(named)), risks, refuse);
     const derived = await deriveControlPlane(context, options, withoutNodes(nodes, dead)).catch((error) => {
       if (!isRecoveryError(error) || error.risks === undefined) throw error;
       throw Object.assign(refuse(acceptRisks(error.risks.map(({ id }) => id))), { risks: error.risks });

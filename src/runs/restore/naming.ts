@@ -14,9 +14,8 @@ import { hasUsableData } from "../../etcd/plan/restore/held-data";
 import type { NodeObservation } from "../../nodes/observation";
 import type { RestoreRecord } from "../../nodes/restore-record";
 import { pendingRestoreName } from "../../stack/pending-restore";
-import { type ConsentOptions, sourceConsents } from "../backup/source";
 import { refusal } from "./refusal";
-import type { RestoreSession } from "./session";
+import { type RestoreSession, sessionConsents } from "./session";
 import type { RestoreData } from "./source";
 
 export interface NamedRestore {
@@ -28,10 +27,11 @@ export interface NamedRestore {
 
 /** @throws RecoveryError "blocked" if a rollback would repeat a restore that has ended. */
 export function nameRestore(
-  { stack, site, etcd, options }: RestoreSession & { readonly options: ConsentOptions },
+  session: RestoreSession,
   source: RestoreData,
   observations: readonly NodeObservation[],
 ): NamedRestore {
+  const { stack, site, etcd, options } = session;
   const { lastClusterId } = site.history();
   const fresh = `${new Date().toISOString().slice(0, 10).replaceAll("-", "")}-${randomBytes(4).toString("hex")}`;
   const record = findRestoreRecord(observations);
@@ -57,7 +57,7 @@ export function nameRestore(
   // guard: repeat-restore
   if (discards && views.some((view) => hasUsableData(view.etcd)))
     requireAccepted(
-      sourceConsents(options),
+      sessionConsents(session, observations),
       [{ kind: "repeat-restore", where: "", facts: { name }, summary }],
       (accept) =>
         refusal("restore-not-needed", {

@@ -2,11 +2,14 @@
 
 import type { FileMode } from "../../backup/plan/restore-files";
 import type { NodeAccess } from "../../control-plane/node-access";
+import { scopeOf } from "../../control-plane/plan/consents";
+import type { Consents } from "../../core/consent";
 import type { FoundStack } from "../../engine/stack";
 import type { EtcdNodeView } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
+import type { NodeObservation } from "../../nodes/observation";
 import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
-import type { Environment, SourceOptions } from "../backup/source";
+import { type Environment, type SourceOptions, sourceConsents } from "../backup/source";
 
 /** What to restore. */
 export interface RestoreRequest extends SourceOptions {
@@ -45,4 +48,10 @@ export interface RestoreSession {
 /** A session whose nodes have been observed. */
 export interface ObservedSession extends RestoreSession {
   readonly views: readonly EtcdNodeView[];
+}
+
+export function sessionConsents({ options, site }: RestoreSession, observations: readonly NodeObservation[]): Consents {
+  return sourceConsents(options).about(
+    scopeOf({ controlPlane: site.controlPlane, observations, history: site.history() }),
+  );
 }

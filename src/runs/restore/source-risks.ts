@@ -11,9 +11,9 @@ import { memberGoneRisk, otherMembersRisk } from "../../etcd/plan/restore/member
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
 import { isListedAt } from "../../etcd/settings";
 import type { KeySpace } from "../../etcd-data/key-space";
-import { sourceConsents } from "../backup/source";
+import type { NodeObservation } from "../../nodes/observation";
 import { refusal } from "./refusal";
-import type { RestoreSession } from "./session";
+import { type RestoreSession, sessionConsents } from "./session";
 
 interface Source {
   readonly file: string;
@@ -23,10 +23,12 @@ interface Source {
 
 /** Returns warnings. @throws RecoveryError "blocked" if a risk is not accepted. */
 export function checkSource(
-  { etcd, site, options }: RestoreSession,
+  session: RestoreSession,
   { file, key: source, keys }: Source,
+  observations: readonly NodeObservation[],
 ): readonly string[] {
-  const consents = sourceConsents(options);
+  const { etcd, site, options } = session;
+  const consents = sessionConsents(session, observations);
   const ask = (risks: readonly Risk[], message: string, problems: readonly string[], first: string): void =>
     requireAccepted(consents, risks, (accept) =>
       refusal("restore-other-cluster", { message, problems, nextStep: advice`${first}, ${accept}` }),
@@ -60,7 +62,7 @@ export function checkSource(
   // guard: restore-with-nodes-left-out
   if (others.length < listed.length)
     ask(
-      others.map(({ peerUrls }) => memberGoneRisk(peerUrls, history.lastClusterId)),
+      others.map(({ peerUrls }) => memberGoneRisk(peerUrls)),
       "the snapshot has members that are on none of these nodes, and may still be running",
       others.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`),
       "declare their nodes, or add them with -n; if those machines are gone for good",

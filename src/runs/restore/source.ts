@@ -11,14 +11,17 @@ import {
 } from "../../backup/repository/open-data";
 import { type SourceBackup, sourceBackup } from "../../backup/restore/source-backup";
 import { advice, quorate } from "../../core/advice";
+import type { Consents } from "../../core/consent";
 import { inputError, unsupportedError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
+import type { NodeObservation } from "../../nodes/observation";
 import { parseTime, zonedTimeText } from "../backup/point";
-import { dataSources, located, originText, parseSource, sourceConsents } from "../backup/source";
+import { dataSources, located, originText, parseSource } from "../backup/source";
 import { snapshotOfDirectory } from "./data-directory";
 import type { RestoreRequest, RestoreSession } from "./session";
+import { sessionConsents } from "./session";
 import { checkSource } from "./source-risks";
 
 /** What opening a source needs. It includes neither a stack nor nodes. */
@@ -58,7 +61,11 @@ export function retryAdvice(point: DataRequest): string {
 }
 
 /** @throws RecoveryError if the source is missing, damaged or from another cluster. */
-export async function openSource(session: RestoreSession, point: DataRequest): Promise<RestoreData> {
+export async function openSource(
+  session: RestoreSession,
+  point: DataRequest,
+  observe: () => Promise<readonly NodeObservation[]>,
+): Promise<RestoreData> {
   const { options, etcd, site } = session;
   const node = options.survivor;
   if (node !== undefined) {
@@ -76,10 +83,12 @@ export async function openSource(session: RestoreSession, point: DataRequest): P
   const request = path === undefined ? point : ({ kind: "path", path } as const);
   const opened = await openSnapshotData({ ...session, declared: site.controlPlane }, request);
   try {
-    const data = { ...opened, warnings: [...(opened.warnings ?? []), ...checkSource(session, opened)] };
+    const observations = await observe();
+    const consents = sessionConsents(session, observations);
+    const data = { ...opened, warnings: [...(opened.warnings ?? []), ...checkSource(session, opened, observations)] };
     if (options.files === "none")
-      listRequest(session, "unchecked-files", data, "restore without checking the CA and the keys");
-    return options.disableEtcdAuth === true ? withoutAuthentication(session, data) : data;
+      listRequest(consents, "unchecked-files", data, "restore without checking the CA and the keys");
+    return options.disableEtcdAuth === true ? withoutAuthentication(session, data, consents) : data;
   } catch (error) {
     opened.keys.close();
     throw error;
@@ -88,17 +97,17 @@ export async function openSource(session: RestoreSession, point: DataRequest): P
 
 /** Lists a risk that only its own option causes. */
 function listRequest(
-  { options }: RestoreSession,
+  consents: Consents,
   kind: "unchecked-files" | "disable-etcd-auth",
   { key }: SnapshotData,
   summary: string,
 ): void {
-  sourceConsents(options).accepts({ kind, where: "", facts: { source: key }, summary });
+  consents.accepts({ kind, where: "", facts: { source: key }, summary });
 }
 
-function withoutAuthentication(session: RestoreSession, data: SnapshotData): SnapshotData {
+function withoutAuthentication(session: RestoreSession, data: SnapshotData, consents: Consents): SnapshotData {
   if (readRootUsers(data.file) === undefined) return data;
-  listRequest(session, "disable-etcd-auth", data, "turn off etcd's authentication");
+  listRequest(consents, "disable-etcd-auth", data, "turn off etcd's authentication");
   const file = join(session.directory, "without-authentication.db");
   const { sha256 } = writeWithoutAuthentication(data.file, file);
   const warning =

@@ -17,7 +17,10 @@ export function withConsentKeys(
   const { accept, repairSeveral } = controlPlane;
   const input = accept && etcdInputOf(controlPlane, observations, history, () => []);
   if (input === undefined || controlPlane.etcd === undefined) return controlPlane;
-  const { restore } = withAcceptedRollBack({ ...input, consents: new Consents({ accept }) }).etcd;
+  const { restore } = withAcceptedRollBack({
+    ...input,
+    consents: new Consents(input.consents.firstScope, { accept }),
+  }).etcd;
   return {
     ...controlPlane,
     etcd: { ...controlPlane.etcd, restore },

@@ -5,7 +5,7 @@ import { planSnapshot, withCreationTime } from "../../backup/plan/backup-source"
 import { type Cluster, ownBackups } from "../../backup/plan/ownership";
 import { expiredBackups } from "../../backup/plan/retention";
 import { isComplete, type PolicyRecord, policyRecordVersion } from "../../backup/policy-record";
-import { Consents } from "../../core/consent";
+import { CommandConsents } from "../../core/consent";
 import { inputError } from "../../core/errors";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { memberData, worldNode } from "../../etcd/world/etcd-world";
@@ -32,7 +32,7 @@ export function takeBackup(site: Site, identify = (cluster: Cluster): Cluster =>
     records: backups.map(({ record }) => record),
     recorded:
       lastClusterId && lastRevision !== undefined ? { clusterId: lastClusterId, revision: lastRevision } : undefined,
-    consents: new Consents(),
+    consents: new CommandConsents(),
   };
   const plan = planSnapshot(declared, views, knownPast(admission, timeMs));
   if (plan.kind === "blocked") return plan.message;
@@ -47,7 +47,8 @@ export function takeBackup(site: Site, identify = (cluster: Cluster): Cluster =>
     removedMemberIds: [],
   };
   const cluster = identify({ clusterId, identity: withCreationTime(scanned, clusterId, declared, views) });
-  const problem = admissionProblem(admission, cluster) ?? olderDataProblem(admission, cluster, declared, views, timeMs);
+  const problem =
+    admissionProblem(admission, cluster, views) ?? olderDataProblem(admission, cluster, declared, views, timeMs);
   if (problem !== undefined) return problem.message;
 
   const reached = observations.filter(({ kind }) => kind === "observed").map(({ node }) => node);

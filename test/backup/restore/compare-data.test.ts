@@ -4,13 +4,13 @@ import { copyFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { expect } from "chai";
 import { DataComparison } from "../../../src/backup/restore/compare-data";
 import { directoryStore } from "../../../src/backup/stores/directory";
-import { Consents } from "../../../src/core/consent";
 import { observedViews } from "../../../src/etcd/assessment";
 import { clusterIdOf } from "../../../src/etcd/cluster-id";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { KeyValue } from "../../../src/etcd-data/key-space";
 import { writeSnapshot } from "../../../src/etcd-data/write-snapshot";
 import { costOfSnapshot } from "../../../src/runs/restore/cost";
+import { testConsents } from "../../consents";
 import {
   change,
   data,
@@ -64,7 +64,7 @@ describe("a restore over a member's data", () => {
     const source = { kind: "snapshot", file, sha256, revision: later, ...more };
     const etcd = declare(3, "systemd", { restore: { name: "night", source, otherCluster: true }, ...declared });
     const sourceComparison = await new DataComparison(etcd, source).compare(observedViews(views), nodes);
-    const consents = new Consents({ accept });
+    const consents = testConsents({ accept });
     const { steps, blockers } = planEtcd(
       planInput(etcd, views, { history: { ...history, sourceComparison }, consents }),
     );

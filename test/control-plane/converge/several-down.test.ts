@@ -2,8 +2,8 @@
 
 import { expect } from "chai";
 import { isSettled, type Plan } from "../../../src/control-plane/control-plane-plan";
-import { Consents } from "../../../src/core/consent";
-import { nameRisk, severalDownRisk } from "../../../src/core/consent/risk";
+import { severalDownRisk } from "../../../src/core/consent/risk";
+import { testConsents } from "../../consents";
 import { ChangingCluster } from "./member-changes";
 
 const failed = ["cp-1", "cp-3", "cp-4"];
@@ -42,7 +42,7 @@ describe("a consent to repair several members", () => {
   it("does not cover a member that fails during the run", () => {
     const riskOf = (...members: string[]) => severalDownRisk({ cluster: "1", members, outage: members.join() });
     const first = riskOf(...failed);
-    const consents = new Consents({ accept: [nameRisk(first).id], lasting: [first] });
+    const consents = testConsents({ accept: [testConsents().name(first).id], lasting: { risks: [first], scopes: [] } });
     expect(consents.accepts(riskOf("cp-3", "cp-4"))).to.equal(true);
     expect(consents.accepts(riskOf("cp-2", "cp-4"))).to.equal(false);
   });

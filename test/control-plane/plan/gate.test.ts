@@ -88,7 +88,11 @@ describe("the gate, behind a planner that proposes a needless step", () => {
     const cluster = new FileCluster(1);
     const { controlPlane } = cluster;
     const plan = { ...cluster.preview(), steps: [{ node: "cp-0", ...restart }] };
-    const facts = { controlPlane, observations: observe(cluster), consents: consentsOf(controlPlane) };
+    const facts = {
+      controlPlane,
+      observations: observe(cluster),
+      consents: consentsOf({ controlPlane, observations: observe(cluster) }),
+    };
     expect(kindsOf(gateThen((gated) => ({ ...gated, blockers: [] }))(plan, facts))).to.deep.equal(["no-reason"]);
     expect(() => gateThen(() => plan)(plan, facts)).to.throw("after the gate");
   });

@@ -7,6 +7,6 @@ import { holdRisks } from "../../../src/control-plane/plan/gate";
 export function holdHazards(plan, facts) {
   const steps = plan.steps.map((step) => ({ ...step, isForecast: true }));
   const whole = { drifts: [], blockers: [], problems: [], notes: [], ...plan, steps };
-  const held = holdRisks(whole, { ...facts, consents: consentsOf(facts.controlPlane) });
+  const held = holdRisks(whole, { ...facts, consents: consentsOf(facts) });
   return { ...held, steps: plan.steps.filter((_step, index) => held.steps.includes(steps[index])) };
 }

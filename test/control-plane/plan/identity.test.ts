@@ -240,16 +240,15 @@ describe("a cluster that is not the recorded one", () => {
       recorded: { ...stateOf(1), lastKubeSystem: oldUid, lastAuthorities: { "/etc/kubernetes/pki/ca.crt": ["old"] } },
       declared: { certificates: { names: ["api.example"] } },
     };
-    const { plan } = run(given);
+    const { plan, ids } = run(given);
     expect([kindsOf(plan), reasonsOf(plan).sort()]).to.deep.equal([[], ["certificates-ca-replaced", "etcd-forked"]]);
-    const keys = run({
-      ...given,
-      member: undefined,
-      recorded: { ...stateOf(1), lastAuthorities: given.recorded.lastAuthorities },
-    }).ids;
-    const half = run({ ...given, accept: keys });
-    expect([kindsOf(half.plan), acceptedOf(half.plan)]).to.deep.equal([[], ["adopt-keys by accept"]]);
-    const whole = run({ ...given, accept: [...keys, ...half.ids] });
+    const acceptAuthorities = Object.values(stateOf(1).lastAuthorities ?? {}).flat();
+    const half = run({ ...given, declared: { certificates: { ...given.declared.certificates, acceptAuthorities } } });
+    expect([kindsOf(half.plan), acceptedOf(half.plan)]).to.deep.equal([
+      [],
+      ["adopt-keys by certificates.acceptAuthorities"],
+    ]);
+    const whole = run({ ...given, accept: [...ids, ...run({ ...given, accept: ids }).ids] });
     expect(kindsOf(whole.plan)).to.include("renewCertificates");
     expect(whole.state).to.deep.include({ lastKubeSystem: newUid, lastAuthorities: stateOf(1).lastAuthorities });
   });

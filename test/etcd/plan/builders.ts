@@ -7,6 +7,7 @@ import { type MemberId, memberIdOf } from "../../../src/etcd/member-id";
 import type { EtcdCallFailure, EtcdMember, EtcdObservation, EtcdSnapshot } from "../../../src/etcd/observation";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
 import type { EtcdRunner } from "../../../src/etcd/runners";
+import { testConsents } from "../../consents";
 
 export const nowSeconds = 1_800_000_000;
 export const day = 86_400;
@@ -250,6 +251,7 @@ export function planInput(
     archiveDirectory: "/a",
     pods: {},
     definitionDrifts: {},
+    consents: testConsents(),
     ...more,
   };
 }

@@ -1,10 +1,10 @@
 // Tests incomplete observations. A partly observed voter is reported, and does not count toward a destructive step.
 
 import { expect } from "chai";
-import { Consents } from "../../../src/core/consent";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import { type EtcdAnswer, type EtcdObservation, isStartable } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { testConsents } from "../../consents";
 import { expectWording } from "../../wording";
 import { lateMember } from "../probe/late-member";
 import {
@@ -32,7 +32,7 @@ const corrupt = fields({ hash: { kind: "seen", value: { hash: "666", revision: 1
 const viewsOf = (count: number) => healthyViews(membership(nodeNames(count)), nodeNames(count));
 
 function plan(views: readonly EtcdNodeView[], repairSeveral = false) {
-  return planEtcd(planInput(declare(views.length), views, { consents: new Consents({ repairSeveral }) }));
+  return planEtcd(planInput(declare(views.length), views, { consents: testConsents({ repairSeveral }) }));
 }
 
 const isDestructive = (kind: string) => ["etcdStopMember", "etcdRemoveMember", "etcdArchiveData"].includes(kind);

@@ -1,8 +1,8 @@
 // A member that keeps crashing is replaced only if its data is the cause.
 
 import { expect } from "chai";
-import { Consents } from "../../../src/core/consent";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { testConsents } from "../../consents";
 import { expectWording } from "../../wording";
 import {
   type Change,
@@ -101,7 +101,7 @@ describe("planEtcd for a member that keeps crashing", () => {
   });
 
   it("replaces it once the printed risk is accepted", () => {
-    const consents = new Consents({ accept: plan(exits()).blockers[0]?.risks?.map(({ id }) => id) });
+    const consents = testConsents({ accept: plan(exits()).blockers[0]?.risks?.map(({ id }) => id) });
     const accepted = planEtcd(planInput(declare(3, "systemd"), change(views, "cp-2", exits()), { consents }));
     expect(kinds(accepted)).to.include("etcdRemoveMember");
     expect(consents.accepted.map(({ kind }) => kind)).to.deep.equal(["replace-member"]);

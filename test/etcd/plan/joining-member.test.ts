@@ -1,8 +1,8 @@
 // Tests plans when a member was added but has not started. If its node is not declared, it may be about to start.
 
 import { expect } from "chai";
-import { Consents } from "../../../src/core/consent";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { testConsents } from "../../consents";
 import { expectWording } from "../../wording";
 import {
   type Change,
@@ -56,7 +56,7 @@ describe("planEtcd with a member that was added but has not started", () => {
       data({ offline: { revision: 1002, totalKeys: 300 } }),
     );
     const { assessment, steps } = planEtcd(
-      planInput(declare(3), change(unasked, "cp-2", wiped), { consents: new Consents({ repairSeveral: true }) }),
+      planInput(declare(3), change(unasked, "cp-2", wiped), { consents: testConsents({ repairSeveral: true }) }),
     );
     expect(assessment.clusterState.kind).to.equal("tool-failure");
     expect(steps.map(({ kind, node }) => [kind, node])[0]).to.deep.equal(["etcdWaitForMember", "cp-1"]);

@@ -1,8 +1,8 @@
 // Tests the plan for members that run on deleted files.
 
 import { expect } from "chai";
-import { Consents } from "../../../src/core/consent";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { testConsents } from "../../consents";
 import {
   change,
   data,
@@ -44,7 +44,7 @@ describe("members that run on deleted files", () => {
   });
 
   const withConsent = (views) =>
-    planEtcd(planInput(declare(3), views, { consents: new Consents({ repairSeveral: true }) }));
+    planEtcd(planInput(declare(3), views, { consents: testConsents({ repairSeveral: true }) }));
 
   it("hand over the leadership before another member is replaced from a copy", () => {
     const { steps } = withConsent(change(change(wiped(0), "cp-0", onCopy), "cp-1", onCopy));

@@ -1,10 +1,10 @@
 // Tests plans for a declared member that is listed at another address. It may have been moved manually and be healthy.
 
 import { expect } from "chai";
-import { Consents } from "../../../src/core/consent";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdMember } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { testConsents } from "../../consents";
 import { expectWording } from "../../wording";
 import {
   type Change,
@@ -29,7 +29,7 @@ const moved = (node: string, own = memberOf(node).id) =>
   memberOf(node, { id: own, peerUrls: [`https://new-${node}.lab:2380`], clientUrls: [`https://new-${node}.lab:2379`] });
 
 const plan = (count: number, views: readonly EtcdNodeView[], repairSeveral = false) =>
-  planEtcd(planInput(declare(count), views, { consents: new Consents({ repairSeveral }) }));
+  planEtcd(planInput(declare(count), views, { consents: testConsents({ repairSeveral }) }));
 
 /** Plans for three members, with cp-2 listed at a new address. `changes` apply to its declared node. */
 function planMoved(own: ReturnType<typeof id>, ...changes: readonly Change[]) {

@@ -1,11 +1,11 @@
 // Tests the order of steps in etcd plans, and the blockers that protect that order.
 
 import { expect } from "chai";
-import { Consents } from "../../../src/core/consent";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdDeclaration } from "../../../src/etcd/declaration";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdStep } from "../../../src/etcd/steps";
+import { testConsents } from "../../consents";
 import { expectWording } from "../../wording";
 import {
   type Change,
@@ -36,7 +36,7 @@ function plan(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], more: objec
     etcd,
     views,
     history: { ...noHistory, lastRevision: 900 },
-    consents: new Consents({ repairSeveral: true }),
+    consents: testConsents({ repairSeveral: true }),
     manifestDirectory: "/etc/kubernetes/manifests",
     archiveDirectory: "/var/lib/quorate/archive",
     pods: {},

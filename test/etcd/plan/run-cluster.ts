@@ -1,6 +1,5 @@
 // Runs the real planner against the simulated cluster until no steps remain, optionally with a crash after one effect.
 
-import { Consents } from "../../../src/core/consent";
 import type { EtcdHistory } from "../../../src/etcd/assessment";
 import type { EtcdPlan } from "../../../src/etcd/etcd-plan";
 import { planEtcd } from "../../../src/etcd/plan/plan";
@@ -13,6 +12,7 @@ import { etcdStepKind } from "../../../src/etcd/steps";
 import { passTime } from "../../../src/etcd/world/boot";
 import { changeNode, type EtcdWorld, memberData, worldNode } from "../../../src/etcd/world/etcd-world";
 import { hasQuorum, writeOnce } from "../../../src/etcd/world/raft";
+import { testConsents } from "../../consents";
 import { isChange } from "../simulated/plan-members";
 import { declare, type RunnerKind } from "./builders";
 
@@ -71,7 +71,7 @@ export function inputOf(world: EtcdWorld, options: RunOptions = {}): EtcdPlanInp
       backups: [...(options.history?.backups ?? []), ...world.backups],
       variants: world.variants,
     },
-    consents: new Consents({ repairSeveral: options.repairSeveral ?? false }),
+    consents: testConsents({ repairSeveral: options.repairSeveral ?? false }),
     manifestDirectory: "/etc/kubernetes/manifests",
     archiveDirectory: "/var/lib/quorate/archive",
     pods: Object.fromEntries(names.map((name) => [name, pod])),

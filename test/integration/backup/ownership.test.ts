@@ -8,7 +8,7 @@ import { openPoint } from "../../../src/backup/journal/point-in-time";
 import { foreignStoreProblem, ownBackups } from "../../../src/backup/plan/ownership";
 import { openStore } from "../../../src/backup/repository/open-store";
 import { originFindings } from "../../../src/backup/verify/origin";
-import { Consents } from "../../../src/core/consent";
+import { CommandConsents } from "../../../src/core/consent";
 import type { JsonObject } from "../../../src/core/json";
 import { writeMessage } from "../../../src/core/protobuf";
 import type { KeyValue } from "../../../src/etcd-data/key-space";
@@ -96,7 +96,7 @@ describe("the owner of a store's backups", function () {
   it("refuses another cluster [guard: back-up-to-foreign-store]", async () => {
     await backUp(1, 1000, [kubeSystem("a")]);
     await expectRefused(2, 5000, [kubeSystem("b")]);
-    await expectRefused(2, 500, [kubeSystem("b")], { consents: new Consents({ acceptOlder: true }) });
+    await expectRefused(2, 500, [kubeSystem("b")], { consents: new CommandConsents({ acceptOlder: true }) });
   });
 
   it("refuses an emptied etcd that received the same keys again [guard: back-up-cluster-created-again]", async () => {

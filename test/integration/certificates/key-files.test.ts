@@ -73,7 +73,7 @@ describe("declared key material", () => {
   async function plan(peers = [], own = node.observe()) {
     const controlPlane = node.declare(undefined, settings, 1 + peers.length);
     const observations = [own, ...peers.map((peer, index) => ({ ...peer, node: `cp-${index + 1}` }))];
-    const search = new BackupKeySearch(controlPlane, env);
+    const search = new BackupKeySearch(controlPlane, { lastRevision: undefined }, env);
     await search.update(observations);
     const facts = { controlPlane, observations, history: search.found };
     return { writes: [], ...planCertificates(controlPlane, "cp-0", observations, search.found), facts };

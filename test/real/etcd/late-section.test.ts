@@ -1,9 +1,9 @@
 // A voter with a timed-out probe section does not count as a vote, so no other member is removed in the meantime.
 
 import { expect } from "chai";
-import { Consents } from "../../../src/core/consent";
 import type { EtcdObservation } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { testConsents } from "../../consents";
 import { lateMember } from "../../etcd/probe/late-member";
 import { LoopbackNodes } from "./loopback-nodes";
 import { converge, readKeys, writeKeys } from "./loopback-run";
@@ -35,7 +35,7 @@ describe("a real etcd voter with a timed-out probe section", function () {
       const views = input.views.map((view) =>
         view.kind === "observed" && view.node === partial ? { ...view, etcd: lose(view.etcd) } : view,
       );
-      const { steps, blockers } = planEtcd({ ...input, views, consents: new Consents({ repairSeveral: true }) });
+      const { steps, blockers } = planEtcd({ ...input, views, consents: testConsents({ repairSeveral: true }) });
       expect(steps, part).to.deep.equal([]);
       expect(blockers.find(({ where }) => where === partial)?.reason, part).to.equal("etcd-timeout");
     }

@@ -19,6 +19,7 @@ import type { ToolOutput } from "../../../src/etcd/probe/tool-output";
 import type { EtcdChangeStep } from "../../../src/etcd/steps";
 import { renderEtcdStep } from "../../../src/etcd/text/step-command";
 import { type EtcdVariant, parseVariantFile } from "../../../src/etcd/variant";
+import { testConsents } from "../../consents";
 import { askMember } from "./loopback-client";
 import { type EtcdBinaries, LoopbackCluster, runTool } from "./loopback-cluster";
 import { describeData, readLoggedMembers } from "./loopback-data";
@@ -152,6 +153,7 @@ export class LoopbackNodes {
       archiveDirectory: join(this.cluster.folder, "archive"),
       pods: {},
       definitionDrifts: {},
+      consents: testConsents(),
     };
   }
 

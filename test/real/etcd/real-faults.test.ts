@@ -1,8 +1,8 @@
 // Injects faults into real etcd. Each must be assessed correctly, then repaired or refused with the right reason, and never made worse.
 
 import { expect } from "chai";
-import { Consents } from "../../../src/core/consent";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { testConsents } from "../../consents";
 import { chooseCases } from "../../matrix";
 import { LoopbackNodes } from "./loopback-nodes";
 import { converge, readKeys, writeKeys } from "./loopback-run";
@@ -31,7 +31,7 @@ describe("a fault of real etcd", function () {
       const keys = readKeys(lab, "cp-1");
       expect(keys).to.contain("value-49");
       const more = {
-        consents: new Consents({ repairSeveral: fault.repairSeveral ?? false }),
+        consents: testConsents({ repairSeveral: fault.repairSeveral ?? false }),
         history: { lastRevision: fault.lastRevision, backups: lab.backups },
       };
       await fault.make(lab);

@@ -7,7 +7,7 @@ import { isComplete } from "../../../backup/policy-record";
 import { openStore } from "../../../backup/repository/open-store";
 import { advice, quorate } from "../../../core/advice";
 import type { Blocker } from "../../../core/blocker";
-import { Consents } from "../../../core/consent";
+import { CommandConsents } from "../../../core/consent";
 import { acceptedField, unusedIdNotes } from "../../../core/consent/ids";
 import { countText } from "../../../core/count";
 import { isRecoveryError } from "../../../core/errors";
@@ -54,7 +54,7 @@ async function attempt(
 ): Promise<{ readonly exitCode: number } & Pick<Blocker, "risks">> {
   const startedMs = Date.now();
   const { accept = [], acceptOlder } = options;
-  const consents = new Consents({ accept, acceptOlder });
+  const consents = new CommandConsents({ accept, acceptOlder });
   const { controlPlane } = site;
   const policy = policyOf(site);
   realEtcdOf(controlPlane);

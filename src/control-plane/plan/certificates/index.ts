@@ -29,7 +29,7 @@ import { aboutNode, type Blocker, type Drift } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { Step } from "../../step";
 import { consentsOf } from "../consents";
-import type { History, KeyHistory } from "../history";
+import type { History } from "../history";
 import { type KeyPlan, keyRollbackRisks, planKeyFiles, withRestoredCas } from "../keys/files";
 import { checkNewMachine, modelInBackup } from "../machines/new-machine";
 import { certificateBlockers, disputedCaBlockers, lostCaBlocker } from "./blockers";
@@ -59,8 +59,8 @@ export function planCertificates(
   controlPlane: ControlPlaneDeclaration,
   name: string,
   observations: readonly NodeObservation[],
-  history: KeyHistory & Pick<History, "backupFiles"> = {},
-  consents: Consents = consentsOf(controlPlane),
+  history: Partial<History> = {},
+  consents: Consents = consentsOf({ controlPlane, observations, history }),
 ): CertificatePlan | undefined {
   const { certificates: declared } = controlPlane;
   const node = observedNode(observations, name);
@@ -118,7 +118,11 @@ export function planCertificates(
       blockers:
         own.length === 0
           ? []
-          : [replacedCaBlocker(controlPlane, name, own, history.lastAuthorities, rollback), ...lost, ...disputed],
+          : [
+              replacedCaBlocker(controlPlane, name, own, history.lastAuthorities, rollback, consents),
+              ...lost,
+              ...disputed,
+            ],
       isMemberRefused: false,
     };
   }

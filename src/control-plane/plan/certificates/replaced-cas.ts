@@ -10,7 +10,8 @@ import {
 import { issuingCaOf } from "../../../certificates/plan/ca-comparison";
 import { isCaCertificatePath, predatesCa } from "../../../certificates/rules";
 import { acceptRisks, advice, commandFor, configKey, quorate } from "../../../core/advice";
-import { nameRisk, type Risk } from "../../../core/consent/risk";
+import type { Consents } from "../../../core/consent";
+import type { Risk } from "../../../core/consent/risk";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import { aboutNode, type Blocker, type Drift, type Plan } from "../../control-plane-plan";
 import { type ControlPlaneDeclaration, observesCertificates } from "../../declaration";
@@ -122,6 +123,7 @@ export function replacedCaBlocker(
   replaced: readonly ReplacedCa[],
   recorded: RecordedCas | undefined,
   rollbackRisks: readonly Risk[],
+  consents: Consents,
 ): Blocker {
   const ids = [...new Set([...(certificates?.acceptAuthorities ?? []), ...replaced.flatMap(({ keyIds }) => keyIds)])];
   const isEncrypted = (backupPolicy?.recipients?.length ?? 0) > 0;
@@ -130,9 +132,9 @@ export function replacedCaBlocker(
     (backupPolicy ?? backups) !== undefined
       ? advice`run ${commandFor(restorePki)}${isEncrypted ? " (the backups' key must be in QUORATE_AGE_IDENTITY_FILE, or given with --identity)" : ""}`
       : advice`run ${quorate("restore-pki", "--replace-authorities", "-n", `${node}=HOST`, "--backup", "DIR")}`;
-  const rollback = rollbackRisks.map(nameRisk);
+  const rollback = rollbackRisks.map((risk) => consents.name(risk));
   const rollbackIds = rollback.map(({ id }) => id);
-  const adoption = nameRisk(replacementRisk(replaced, recorded));
+  const adoption = consents.name(replacementRisk(replaced, recorded));
   const what = replaced.some(({ path }) => isCaCertificatePath(path)) ? "CA" : "service account key";
   const isReissued = certificates !== undefined || nodes[node]?.files !== undefined;
   const fromPeers =

@@ -162,7 +162,7 @@ export function findOutdatedFiles(comparison: Comparison, held = refuseFileRever
   const rotated = Object.keys(controlPlane.nodes)
     .flatMap((node) => keyStatesOf(controlPlane, node, observations))
     .filter(({ entry }) => (entry.contains ?? "encryption") === "encryption")
-    .filter((key) => key.state === "changed" && !mayOverwrite(key, { controlPlane, observations }))
+    .filter((key) => key.state === "changed" && !mayOverwrite(key, comparison))
     .filter(({ node, path }) => !new IgnoredParts(controlPlane).hasFile(node, path));
   return [...held, ...rotated].map(({ node, path }) => ({ node, pod: "", setting: path }));
 }

@@ -120,7 +120,7 @@ export function compare(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   applied: LastApplied | undefined,
-  consents: Consents = consentsOf(controlPlane),
+  consents: Consents = consentsOf({ controlPlane, observations }),
 ): Comparison {
   return { controlPlane, observations, applied, consents, places: listPodContainers({ controlPlane, observations }) };
 }

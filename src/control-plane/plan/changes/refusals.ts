@@ -50,13 +50,18 @@ export function refuseDataSwitches({ controlPlane, places, consents }: Compariso
 }
 
 /** Reports unused `allowRollback` entries. A leftover entry is a risk: if a node gets that value again, `up` reverts the value. */
-export function noteUnusedConsents(reversals: readonly Reversal[], { controlPlane }: Comparison): readonly Finding[] {
+export function noteUnusedConsents(
+  reversals: readonly Reversal[],
+  { controlPlane, consents }: Comparison,
+): readonly Finding[] {
   const [node = ""] = Object.keys(controlPlane.nodes).sort();
   return (controlPlane.allowRollback ?? [])
     .filter(
       (given) =>
         given.pod !== undefined &&
-        !reversals.some((reversal) => new Consents({ allowRollback: [given] }).accepts(riskOf(reversal))),
+        !reversals.some((reversal) =>
+          new Consents(consents.firstScope, { allowRollback: [given] }).accepts(riskOf(reversal)),
+        ),
     )
     .map(({ pod, from }) =>
       note(

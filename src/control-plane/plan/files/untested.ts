@@ -3,8 +3,7 @@
 
 import { acceptRisks, advice } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
-import type { Risk } from "../../../core/consent/risk";
-import { type NamedRisk, nameRisk } from "../../../core/consent/risk";
+import type { NamedRisk, Risk } from "../../../core/consent/risk";
 import { type Finding, note } from "../../../core/finding";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
@@ -95,7 +94,7 @@ export function planTrials(
     if (next !== undefined) {
       const blocker = refusal(
         next,
-        waiting.map((edit) => nameRisk(riskOf(edit, nodes))),
+        waiting.map((edit) => consents.name(riskOf(edit, nodes))),
         triedOn,
       );
       for (const { at } of waiting) {

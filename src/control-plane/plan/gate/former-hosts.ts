@@ -40,20 +40,20 @@ export function formerHostHazards(
       former.filter((host) => !own.includes(host) && names(written, host) && !names(live, host));
     const rewrite = rewritesOf(step, node, controlPlane).find((candidate) => returning(candidate).length > 0);
     // guard: write-former-host
-    if (rewrite !== undefined) return [hazardOf(step.node, rewrite.subject, returning(rewrite), members)];
+    if (rewrite !== undefined) return [hazardOf(step.node, rewrite, returning(rewrite), members)];
     return [];
   };
 }
 
 function hazardOf(
   where: string,
-  subject: string,
+  { subject, changedAt }: Rewrite,
   hosts: readonly string[],
   members: readonly string[],
 ): Hazard<Blocker> {
   const summary = `add ${hosts.join(", ")} to ${subject}`;
   return {
-    risk: { kind: "former-host", where, facts: { subject, hosts, members }, summary },
+    risk: { kind: "former-host", where, facts: { subject, hosts, members, changedAt }, summary },
     refusal: {
       reason: "former-host-declared",
       where,
@@ -85,6 +85,7 @@ function findFormerHosts(
 
 interface Rewrite {
   readonly subject: string;
+  readonly changedAt: number | undefined;
   readonly live: string;
   readonly written: string;
 }
@@ -94,13 +95,20 @@ function rewritesOf(step: Step, node: ObservedNode, { nodes }: ControlPlaneDecla
   if (step.kind === "writeManifest") {
     const file = manifestOf(node, step.pod);
     if (file?.content.kind !== "pod" || !isPodStable(node, step.pod, file.fileName)) return [];
-    return [{ subject: file.fileName, live: JSON.stringify(file.content.pod), written: JSON.stringify(step.manifest) }];
+    return [
+      {
+        subject: file.fileName,
+        changedAt: file.modifiedAtSeconds,
+        live: JSON.stringify(file.content.pod),
+        written: JSON.stringify(step.manifest),
+      },
+    ];
   }
   if (step.kind === "writeFile" && step.source.kind === "text") {
-    const live = observedFile(node, step.path)?.text;
+    const { text: live, changedAtSeconds: changedAt } = observedFile(node, step.path) ?? {};
     const declared = nodes[node.node]?.files?.[step.path];
     if (!live || declared === undefined || findIdleReader(node, declared) !== undefined) return [];
-    return [{ subject: step.path, live, written: step.source.text }];
+    return [{ subject: step.path, changedAt, live, written: step.source.text }];
   }
   if (step.kind !== "renewCertificates") return [];
   const nowSeconds = valueIn(node.host)?.timeSeconds ?? 0;
@@ -109,7 +117,12 @@ function rewritesOf(step: Step, node: ObservedNode, { nodes }: ControlPlaneDecla
     if (live?.authority === undefined || live.isPair === false || checkValidity(live, nowSeconds) !== undefined)
       return [];
     return [
-      { subject: path, live: live.names.map(hostOfAltName).join(" "), written: written.map(hostOfAltName).join(" ") },
+      {
+        subject: path,
+        changedAt: live.notBeforeSeconds,
+        live: live.names.map(hostOfAltName).join(" "),
+        written: written.map(hostOfAltName).join(" "),
+      },
     ];
   });
 }

@@ -142,6 +142,5 @@ function nodeAt(name: string, { controlPlane, observations }: ScopeFacts): FileN
 /** Identifies a running process by its start. If that is unknown, the day stands in, so that a consent still ends. */
 export function incarnationOf(node: string, name: string, { observations }: Pick<ScopeFacts, "observations">): string {
   const observed = observedNode(observations, node);
-  const day = Math.floor((valueIn(observed?.host)?.timeSeconds ?? 0) / 86_400);
-  return String((observed && readerStart(observed, name)) ?? day);
+  return String((observed && readerStart(observed, name)) ?? "unknown");
 }

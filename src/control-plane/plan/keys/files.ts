@@ -3,13 +3,15 @@
 import { idsOf } from "../../../certificates/key-material";
 import { type CertificatesObservation, type ObservedCa, sharesFingerprint } from "../../../certificates/observation";
 import { acceptRisks, advice, commandFor, quorate } from "../../../core/advice";
-import { nameRisk, type Risk } from "../../../core/consent/risk";
+import type { Consents } from "../../../core/consent";
+import type { Risk } from "../../../core/consent/risk";
 import type { NextAction } from "../../../core/next-action";
 import type { NodeDrift } from "../../../nodes/drift";
 import { observedNode } from "../../../nodes/observation";
 import { aboutNode, type Blocker } from "../../control-plane-plan";
 import { flaggedPath } from "../certificates/declared-credentials";
 import { acceptedKeyIds, type ReplacedCa } from "../certificates/replaced-cas";
+import { consentsOf } from "../consents";
 import type { FileWrite } from "../files/changes";
 import { findKeySource, type KeyFacts } from "./sources";
 import {
@@ -22,6 +24,8 @@ import {
   unverifiedFingerprint,
 } from "./states";
 
+type ConsentedKeyFacts = KeyFacts & { readonly consents: Consents };
+
 export interface KeyPlan {
   readonly drifts: readonly NodeDrift[];
   readonly writes: readonly FileWrite[];
@@ -32,7 +36,12 @@ export interface KeyPlan {
 }
 
 /** `copied` lists the files that another step of the plan provides. */
-export function planKeyFiles(facts: KeyFacts, node: string, copied: readonly string[] = []): KeyPlan {
+export function planKeyFiles(
+  given: KeyFacts & Partial<ConsentedKeyFacts>,
+  node: string,
+  copied: readonly string[] = [],
+): KeyPlan {
+  const facts = { ...given, consents: given.consents ?? consentsOf(given) };
   const states = keyStatesOf(facts.controlPlane, node, facts.observations);
   const plans = states.filter(({ path }) => !copied.includes(path)).map((file) => planFile(file, facts));
   return {
@@ -44,7 +53,7 @@ export function planKeyFiles(facts: KeyFacts, node: string, copied: readonly str
   };
 }
 
-function planFile(file: KeyState, facts: KeyFacts): Partial<KeyPlan> {
+function planFile(file: KeyState, facts: ConsentedKeyFacts): Partial<KeyPlan> {
   const { node, path } = file;
   const { controlPlane, observations, history } = facts;
   if (file.state === "unknown") return { blockers: unknownBlockers(file, facts) };
@@ -65,7 +74,7 @@ function planFile(file: KeyState, facts: KeyFacts): Partial<KeyPlan> {
     path === flaggedPath(apiServer, "--service-account-signing-key-file") && !isVerified(file, observations);
   // guard: overwrite-valid-key
   if (!isAllowed) {
-    const risk = nameRisk(overwriteRisk(file, facts));
+    const risk = facts.consents.name(overwriteRisk(file, facts));
     const blocker: Blocker = {
       reason: "key-file-changed",
       where: node,
@@ -129,7 +138,7 @@ function unknownBlockers({ node, path }: KeyState, { observations }: KeyFacts): 
 }
 
 /** Returns the risks that `up` still needs accepted to put back a node's changed CAs and service account keys. */
-export function keyRollbackRisks(facts: KeyFacts, { states }: KeyPlan): readonly Risk[] {
+export function keyRollbackRisks(facts: ConsentedKeyFacts, { states }: KeyPlan): readonly Risk[] {
   return states
     .filter((file) => (file.entry.contains ?? "encryption") !== "encryption" && !mayOverwrite(file, facts))
     .flatMap((file) => (file.state === "changed" ? overwriteRisk(file, facts) : []));

@@ -5,7 +5,7 @@ import { lacksEncryption } from "../../../nodes/encryption";
 import { containersOf, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { aboutNode, type Blocker, type Plan } from "../../control-plane-plan";
-import type { ScopeFacts } from "../holds/facts";
+import type { PassFacts } from "../holds/facts";
 import { isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded";
 import { mayRollBackEncryption } from "./replaced-secrets";
 import type { KeyFacts } from "./sources";
@@ -23,9 +23,9 @@ export function keyInMemoryBlockers(files: readonly KeyState[], facts: KeyFacts)
 }
 
 /** Asks for the API checks if they decide whether an encryption key may be given up. */
-export function requestApiChecks(plan: Plan, facts: ScopeFacts): Plan {
+export function requestApiChecks(plan: Plan, facts: PassFacts): Plan {
   const stopsKeyHolder = plan.steps.some(({ kind }) => kind === "etcdStopWriters") && mayHaveKeyInMemory(facts);
-  const isNeeded = stopsKeyHolder || mayRollBackEncryption(facts.controlPlane, facts.observations);
+  const isNeeded = stopsKeyHolder || mayRollBackEncryption(facts);
   return isNeeded ? { ...plan, needsApiChecks: true } : plan;
 }
 

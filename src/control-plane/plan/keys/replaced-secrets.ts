@@ -7,7 +7,7 @@ import { isPodRunning } from "../../../nodes/plan/pod-stability";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { KeyHistory } from "../history";
 import { hasNeverReadStoredData, isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded";
-import { allKeyStates, isEncryption, type KeyState, type KeyVersion, mayOverwrite } from "./states";
+import { allKeyStates, type ConsentFacts, isEncryption, type KeyState, type KeyVersion, mayOverwrite } from "./states";
 
 interface Facts {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -55,11 +55,8 @@ function runsWithDeclaredVersion(file: KeyState, facts: Facts): boolean {
 }
 
 /** Checks whether the owner has allowed the rollback of an encryption configuration. The plan then needs the API checks. */
-export function mayRollBackEncryption(
-  controlPlane: ControlPlaneDeclaration,
-  observations: readonly NodeObservation[],
-): boolean {
-  return allKeyStates(controlPlane, observations).some(
-    (file) => isEncryption(file, controlPlane) && mayOverwrite(file, { controlPlane, observations }),
+export function mayRollBackEncryption(facts: ConsentFacts): boolean {
+  return allKeyStates(facts.controlPlane, facts.observations).some(
+    (file) => isEncryption(file, facts.controlPlane) && mayOverwrite(file, facts),
   );
 }

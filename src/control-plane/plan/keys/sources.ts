@@ -3,7 +3,6 @@
 import { idsOf, keyIdsIn } from "../../../certificates/key-material";
 import { factsOf, readCertificates } from "../../../certificates/pem";
 import { type Advice, advice, quorate, quorateWith } from "../../../core/advice";
-import type { Consents } from "../../../core/consent";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { FileSource } from "../../../nodes/steps/write-file";
 import type { ControlPlaneDeclaration } from "../../declaration";
@@ -14,7 +13,6 @@ import { allKeyStates, isEncryption, type KeyState, type KeyVersion, matches, pa
 
 export interface KeyFacts {
   /** Default: those of the declaration. */
-  readonly consents?: Consents;
   readonly controlPlane: ControlPlaneDeclaration;
   readonly observations: readonly NodeObservation[];
   readonly history: KeyHistory;

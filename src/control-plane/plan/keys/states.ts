@@ -11,7 +11,6 @@ import { consentByTime } from "../../../nodes/live-change";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { filesOfKind, flaggedPath, type KeyEntry } from "../certificates/declared-credentials";
-import { consentsOf } from "../consents";
 
 /** The fingerprint of an encryption configuration that no API server had proven when it was first captured. No copy matches it. */
 export const unverifiedFingerprint = "unverified";
@@ -119,10 +118,10 @@ export function isVerified({ node, entry }: KeyState, observations: readonly Nod
   return materials.some((material) => material.contains === "public-key" && matches(entry, material));
 }
 
-interface ConsentFacts {
+export interface ConsentFacts {
   readonly controlPlane: ControlPlaneDeclaration;
   readonly observations: readonly NodeObservation[];
-  readonly consents?: Consents;
+  readonly consents: Consents;
 }
 
 /** Returns the risk of replacing a valid file by the declared version. */
@@ -138,6 +137,5 @@ export function overwriteRisk(
 }
 
 export function mayOverwrite(file: KeyState, facts: ConsentFacts): boolean {
-  const { consents = consentsOf(facts.controlPlane) } = facts;
-  return file.state === "changed" && consents.accepts(overwriteRisk(file, facts));
+  return file.state === "changed" && facts.consents.accepts(overwriteRisk(file, facts));
 }

@@ -3,7 +3,7 @@
 
 import type { RecordedCas } from "../../../certificates/observation";
 import type { Consents } from "../../../core/consent";
-import { type AcceptedRisk, nameRisk, type Risk } from "../../../core/consent/risk";
+import type { AcceptedRisk } from "../../../core/consent/risk";
 import { knownFields } from "../../../core/known-fields";
 import { observedViews } from "../../../etcd/assessment";
 import { findAdoptions } from "../../../etcd/plan/assess/adoptions";
@@ -34,16 +34,19 @@ export function adoptAccepted(
   if ((accept?.[0] ?? etcd?.acceptCluster ?? etcd?.acceptRevision ?? certificates?.acceptAuthorities) === undefined)
     return recorded;
   const facts = readFacts();
-  const consents = consentsOf(controlPlane, {
+  const keys = {
     keptCluster: etcd?.acceptCluster === recorded.acceptedCluster ? undefined : etcd?.acceptCluster,
     keptRevision: etcd?.acceptRevision === recorded.acceptedRevision ? undefined : etcd?.acceptRevision,
     acceptAuthorities: certificates?.acceptAuthorities,
-  });
+  };
+  const consents = consentsOf({ ...facts, controlPlane }, keys);
   const cluster = adoptCluster(facts, consents) ?? recorded;
-  const lastAuthorities = adoptKeys(facts, consents);
+  // The keys' ID may have been printed before or after the cluster was adopted.
+  const ofKeys = consentsOf({ ...facts, controlPlane, history: cluster }, { ...keys, lasting: consents.lasting });
+  const lastAuthorities = adoptKeys(facts, ofKeys);
   const { lastApplied, isOfStack, adoptions = [] } = recorded;
   // The facts change while a run carries out the adoption.
-  const added = consents.accepted.filter(
+  const added = [...consents.accepted, ...ofKeys.accepted].filter(
     ({ id, by }) => !adoptions.some((known) => (by === "accept" ? known.id === id : known.by === by)),
   );
   if (added.length === 0) return recorded;
@@ -61,15 +64,11 @@ export function isUnrecordedAdoption({ kind, by }: AcceptedRisk): boolean {
   );
 }
 
-function isNamed(risk: Risk, { accept = [] }: ControlPlaneDeclaration): boolean {
-  return accept.includes(nameRisk(risk).id);
-}
-
 function adoptCluster({ controlPlane, observations, history }: Facts, consents: Consents): RecordedState | undefined {
   const given = etcdInputOf(controlPlane, observations, history, () => []);
   if (given === undefined) return undefined;
   const { input, assessment } = assess(given);
-  const [named, ...more] = findAdoptions(input).filter(({ risk }) => isNamed(risk, controlPlane));
+  const [named, ...more] = findAdoptions(input).filter(({ risk }) => consents.names(risk));
   // Each of these adoptions would discard the other cluster.
   // guard: adopt-two-clusters
   if (more.length > 0) return undefined;

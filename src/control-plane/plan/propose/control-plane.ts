@@ -61,7 +61,7 @@ export function planControlPlane(
   observed: readonly NodeObservation[],
   history: History = noHistory,
   makeEtcdPlan?: EtcdPlanner,
-  fileLimits: FileLimits = { consents: consentsOf(controlPlane) },
+  fileLimits: FileLimits = { consents: consentsOf({ controlPlane, observations: observed, history }) },
 ): Plan {
   const observations = withoutRetired(controlPlane, observed);
   const byName = new Map(observations.map((observation) => [observation.node, observation]));

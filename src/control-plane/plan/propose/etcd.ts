@@ -146,7 +146,7 @@ export function etcdInputOf(
     ),
     history: withDeclaredIdentity(etcd, history),
     recordedRevision: findRestoreRecord(observations)?.revision,
-    consents: consentsOf(controlPlane),
+    consents: consentsOf({ controlPlane, observations, history }),
     probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,
     renewBeforeDays: controlPlane.certificates?.renewBeforeDays,
     manifestDirectory: controlPlane.manifestDirectory,

@@ -56,7 +56,7 @@ function undeclaredQuorum(input: EtcdPlanInput, { history, request }: RestoreInp
     nextStep: "declare their nodes, unless those machines are gone for good",
   };
   // One refusal names all IDs, because none of them lifts it alone.
-  const risks = others.map(({ peerUrls }) => memberGoneRisk(peerUrls, history.lastClusterId));
+  const risks = others.map(({ peerUrls }) => memberGoneRisk(peerUrls));
   const refusal = restoreConsents(input).ask(blocker, ...risks);
   return refusal === undefined ? [] : [{ refusal }];
 }

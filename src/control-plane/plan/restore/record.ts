@@ -59,6 +59,7 @@ export function withRestoreRecord(plan: Plan, facts: PassFacts, operator = "an o
       operator: recordText(operator),
       startedAtSeconds: nowSeconds,
       writtenAtSeconds: 0,
+      scope: facts.consents.firstScope,
       ...earlier,
     };
     const record = { ...begun, ...describeRestore(etcd, restore, input, last) };

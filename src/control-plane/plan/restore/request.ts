@@ -2,7 +2,6 @@
 
 import { acceptRisks, advice, commandFor, doing, joinAdvice, quorate } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
-import { nameRisk } from "../../../core/consent/risk";
 import { type EtcdNodeView, observedViews } from "../../../etcd/assessment";
 import { restoredClusterIds } from "../../../etcd/cluster-id";
 import type { EtcdDeclaration, EtcdRestore } from "../../../etcd/declaration";
@@ -93,7 +92,7 @@ export function notNeededBlocker(why: string, input: RestoreInput, consents: Con
   const blocker = { reason: "restore-not-needed", where: "", message: `a restore is not needed: ${why}` } as const;
   if (members === undefined || restore?.source.kind !== "snapshot")
     return { ...blocker, nextStep: joinAdvice(ways, "; ") };
-  const risks = replacedData(members, restore).map(({ risk }) => nameRisk(risk));
+  const risks = replacedData(members, restore).map(({ risk }) => consents.name(risk));
   // The newest state in a journal changes from run to run, and the ID with it.
   const byFlag = doing({ ...same, rollBack: true }, "add --roll-back");
   const byId = acceptRisks(risks.map(({ id }) => id));

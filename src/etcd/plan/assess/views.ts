@@ -1,11 +1,14 @@
 // Converts probe results into the etcd planner's input: one view for each node. A view is the etcd part of the node's probe result.
 // Also assesses the members from these views, for callers that do not plan a repair.
 
+import { Consents } from "../../../core/consent";
 import { knownFields } from "../../../core/known-fields";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { EtcdHistory, EtcdNodeView } from "../../assessment";
+import { observedViews } from "../../assessment";
 import type { EtcdDeclaration } from "../../declaration";
 import { type Planning, planningOf } from "../../planning";
+import { etcdScope } from "./consent-scope";
 import { assessEtcd } from "./index";
 import { discardMisroutedAnswers } from "./misrouting";
 
@@ -37,5 +40,6 @@ export function planningOver(etcd: EtcdDeclaration, seen: readonly EtcdNodeView[
   const history: EtcdHistory = { lastRevision, backups: [] };
   const assessment = assessEtcd(etcd, views, history);
   const rest = { manifestDirectory: "", archiveDirectory: "", pods: {}, definitionDrifts: {} };
-  return planningOf({ etcd, views, history, ...rest }, assessment);
+  const consents = new Consents(etcdScope(etcd, observedViews(views), history));
+  return planningOf({ etcd, views, history, consents, ...rest }, assessment);
 }

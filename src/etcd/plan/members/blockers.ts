@@ -1,7 +1,7 @@
 // Blockers for members that are left unchanged: one for each state that quorate cannot assess or repair.
 
 import { type Advice, acceptRisks, advice, commandFor, quorate } from "../../../core/advice";
-import { monthOf, type NamedRisk, nameRisk, type Risk } from "../../../core/consent/risk";
+import type { NamedRisk, Risk } from "../../../core/consent/risk";
 import { type NextAction, restoreNewestBackup } from "../../../core/next-action";
 import { timeoutAdvice } from "../../../core/probe-timeout";
 import { type AssessedMember, type EtcdMemberState, observedViews } from "../../assessment";
@@ -145,10 +145,13 @@ export function timeoutBlocker(planning: Planning, { node, timeouts = [] }: Asse
 }
 
 /** Returns the risk of treating a member's data as damaged. */
-export function replacementRisk({ input }: Planning, node: string, memberId: string): Risk {
-  const month = monthOf(observedViews(input.views).find((view) => view.node === node)?.timeSeconds ?? 0);
+export function replacementRisk(planning: Planning, node: string, memberId: string): Risk {
+  const { state } = planning.assessment.members.find((member) => member.node === node) ?? {};
+  // A member that starts after all catches up, so it fails at another revision the next time.
+  const isStuck = state === "start-failed" || state === "crash-looping";
+  const revision = isStuck ? etcdOf(planning, node)?.data.offline?.revision : undefined;
   const summary = `archive the data of etcd member ${memberId} as damaged, and replace the member`;
-  return { kind: "replace-member", where: node, facts: { memberId, month }, summary };
+  return { kind: "replace-member", where: node, facts: { memberId, revision }, summary };
 }
 
 /** Returns how to accept that risk: as advice, and as an edit of the declaration. */
@@ -158,7 +161,7 @@ export function replacementConsent(
   memberId: string,
 ): { text: Advice; action: NextAction; risks: readonly NamedRisk[] } {
   const value = [...(planning.input.etcd.replaceMemberIds ?? []), memberId];
-  const risk = nameRisk(replacementRisk(planning, node, memberId));
+  const risk = planning.input.consents.name(replacementRisk(planning, node, memberId));
   return {
     text: acceptRisks([risk.id]),
     action: { kind: "edit-declaration", edits: [{ path: ["etcd", "replaceMemberIds"], value }] },

@@ -1,8 +1,7 @@
 // Asks for consent before members are repaired while several are down, because their common cause could take down another one.
 
-import { Consents } from "../../../core/consent";
-import { monthOf, type Risk, severalDownRisk } from "../../../core/consent/risk";
-import { type AssessedMember, observedViews } from "../../assessment";
+import { type Risk, severalDownRisk } from "../../../core/consent/risk";
+import type { AssessedMember } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { etcdOf, keptMembers, type QuorumPlanning } from "../../planning";
 import { isRejoinAccepted } from "../assess/cluster-identity";
@@ -20,7 +19,7 @@ export function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
   // One stopped member may be started even if other members were only partly observed, because a start can only add a vote.
   const known = down.filter((member) => isDown(member, etcdOf(planning, member.node)));
   if (known.length < 2 && known.every(({ state }) => ["stopped", "starting"].includes(state))) return undefined;
-  const { consents = new Consents() } = planning.input;
+  const { consents } = planning.input;
   const risk = riskOf(planning, down);
   if (consents.accepts(risk)) return undefined;
   // A slow member delays the repair of another member, but does not count as a second failure.
@@ -39,7 +38,6 @@ export function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
 
 function riskOf(planning: QuorumPlanning, down: readonly AssessedMember[]): Risk {
   const { input, quorum } = planning;
-  const voter = observedViews(input.views).find(({ node }) => quorum.nodes.includes(node));
   const adoption = isRejoinAccepted(input) ? "adoption" : undefined;
   return severalDownRisk({
     cluster: quorum.clusterId,
@@ -47,7 +45,7 @@ function riskOf(planning: QuorumPlanning, down: readonly AssessedMember[]): Risk
     joining: keptMembers(planning)
       .filter((member) => hasYetToJoin(planning, member))
       .map(({ node }) => node),
-    outage: JSON.stringify([monthOf(voter?.timeSeconds ?? 0), ...down.map((member) => markOf(planning, member))]),
+    outage: JSON.stringify(down.map((member) => markOf(planning, member))),
     follows: quorum.isRestored ? "restore" : adoption,
   });
 }

@@ -1,7 +1,7 @@
 // Words the consent with which the operator adopts a cluster.
 
 import { type Advice, acceptRisks, advice, doing, quorate } from "../../../core/advice";
-import { type NamedRisk, nameRisk } from "../../../core/consent/risk";
+import type { NamedRisk } from "../../../core/consent/risk";
 import type { NextAction } from "../../../core/next-action";
 import { type Planning, settingsOf } from "../../planning";
 import { isListedAt } from "../../settings";
@@ -19,7 +19,7 @@ export function adviseAdoption({ input }: Planning, node: string | undefined): A
   const adoption = findAdoptions(input).find(({ nodes }) => nodes.includes(node ?? ""));
   if (adoption === undefined) return undefined;
   const { risk, isServing } = adoption;
-  const named = nameRisk(risk);
+  const named = input.consents.name(risk);
   const ids = [named.id];
   // Another tool has recovered the cluster, and has also rewritten manifests and certificates. `up` would revert them.
   const isRecovery = risk.kind === "adopt-cluster" && isServing && risk.facts.discarded.length === 0;

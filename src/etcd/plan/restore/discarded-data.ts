@@ -1,7 +1,7 @@
 // The risk that a restore discards data that is newer, foreign or not comparable. `quorate restore`, a declared restore and the gate
 // all take it from here.
 
-import { Consents } from "../../../core/consent";
+import type { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
 import { confirmedBackups, observedViews } from "../../assessment";
 import type { EtcdRestore } from "../../declaration";
@@ -34,7 +34,7 @@ const storedSnapshot = "a stored snapshot";
 const worstFirst: readonly DataRelation[] = ["foreign", "newer", "unknown", "contained"];
 
 /** Returns the plan's consents, with the declared keys that are still in force for this restore. */
-export function restoreConsents({ etcd, views, history, consents = new Consents() }: EtcdPlanInput): Consents {
+export function restoreConsents({ etcd, views, history, consents }: EtcdPlanInput): Consents {
   const observed = observedViews(views);
   const source = etcd.restore?.source.kind === "snapshot" ? etcd.restore.source : undefined;
   const isRollBack = source?.replacesClusters !== undefined && !isRestoreLeftOver(etcd, history);
@@ -52,7 +52,7 @@ export function restoreConsents({ etcd, views, history, consents = new Consents(
 /** Returns the clusters whose data needs consent, or has it by ID. */
 export function findDiscards(input: EtcdPlanInput, restore: EtcdRestore): readonly Discard[] {
   return replacedData(input, restore).filter(
-    ({ worst, risk }) => worst.relation !== "contained" || input.consents?.names(risk) === true,
+    ({ worst, risk }) => worst.relation !== "contained" || input.consents.names(risk),
   );
 }
 
@@ -71,7 +71,7 @@ export function replacedData(input: EtcdPlanInput, restore: EtcdRestore): readon
 export function withAcceptedRollBack(input: EtcdPlanInput): EtcdPlanInput {
   const { etcd, consents } = input;
   const restore = openedRestore(etcd);
-  if (restore?.source.kind !== "snapshot" || consents === undefined) return input;
+  if (restore?.source.kind !== "snapshot") return input;
   const atRisk = replacedData(input, restore).filter(
     ({ worst, risk }) => worst.relation !== "contained" || risk.facts.hasQuorum || consents.names(risk),
   );
@@ -122,7 +122,7 @@ function discardOf(input: EtcdPlanInput, restore: EtcdRestore, worst: HeldData, 
   });
   // A rollback ends the quorum itself, so its consent outlasts the quorum. The consent for a cluster without one ends when it returns.
   const isRollBack = source.kind === "snapshot" && source.replacesClusters !== undefined;
-  const hadQuorum = consents?.names(riskWith(true)) || (isRollBack && !consents?.names(riskWith(false)));
+  const hadQuorum = consents.names(riskWith(true)) || (isRollBack && !consents.names(riskWith(false)));
   const name = source.kind === "survivor" ? source.node : "the snapshot";
   return { worst, message: describeLoss(worst, nodes, name, revision), risk: riskWith(isServing || hadQuorum) };
 }

@@ -4,10 +4,10 @@ import type { Risk } from "../../../core/consent/risk";
 import { canonicalUrl } from "../../../core/url";
 import type { EtcdDeclaration } from "../../declaration";
 
-export function memberGoneRisk(peerUrls: readonly string[], recordedCluster?: string): Risk {
+export function memberGoneRisk(peerUrls: readonly string[]): Risk {
   const [peerUrl = ""] = peerUrls.map(canonicalUrl).sort();
   const summary = `restore without the member at ${peerUrl}, whose machine is gone for good and must not start with its data again`;
-  return { kind: "member-gone", where: "", facts: { peerUrl, recordedCluster }, summary };
+  return { kind: "member-gone", where: "", facts: { peerUrl }, summary };
 }
 
 export function otherMembersRisk(source: string, etcd: EtcdDeclaration | undefined): Risk {

@@ -9,7 +9,7 @@ import { isComplete } from "../../../../src/backup/policy-record";
 import { listPolicyBackups } from "../../../../src/backup/repository";
 import { openStore } from "../../../../src/backup/repository/open-store";
 import type { BackupPolicy } from "../../../../src/control-plane/backup-policy";
-import { Consents } from "../../../../src/core/consent";
+import { CommandConsents } from "../../../../src/core/consent";
 import { inputError, type RecoveryError } from "../../../../src/core/errors";
 import type { JsonObject } from "../../../../src/core/json";
 import { unknown } from "../../../../src/nodes/observation";
@@ -197,9 +197,9 @@ describe("createBackup", function () {
     it("refuses a lower revision than the newest backup has, unless the operator accepts it", async () => {
       serve(1, 400);
       await expectFailure("blocked", single);
-      expect((await create({ ...single, consents: new Consents({ acceptOlder: true }) })).record.revision).to.equal(
-        400,
-      );
+      expect(
+        (await create({ ...single, consents: new CommandConsents({ acceptOlder: true }) })).record.revision,
+      ).to.equal(400);
     });
 
     it("takes the refusal's ID while clients write, but not after the next loss", async () => {
@@ -208,7 +208,7 @@ describe("createBackup", function () {
         () => expect.fail("not refused"),
         (error: RecoveryError) => error,
       );
-      const consents = new Consents({ accept: risks.map((risk) => risk.id) });
+      const consents = new CommandConsents({ accept: risks.map((risk) => risk.id) });
       serve(1, 410);
       expect((await create({ ...single, consents })).record.revision).to.equal(410);
       serve(1, 400);
@@ -233,7 +233,7 @@ describe("createBackup", function () {
       serve(1, 2000);
       const stale = { ...single, recorded: { clusterId: id(1), revision: 1000 } };
       await expectFailure("blocked", stale);
-      await create({ ...stale, consents: new Consents({ acceptOlder: true }) });
+      await create({ ...stale, consents: new CommandConsents({ acceptOlder: true }) });
       expect((await create(stale)).record.revision).to.equal(2000);
     });
 
