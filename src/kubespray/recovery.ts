@@ -111,6 +111,8 @@ export interface KubesprayTree {
   readonly directory?: string | undefined;
   /** Set for a tacoplay checkout that has kubespray's roles itself, instead of in `kubespray/`. */
   readonly hasOwnRoles?: boolean | undefined;
+  /** The role that has the checkout's defaults. It was renamed between two releases. */
+  readonly defaultsRole?: string | undefined;
   /** The Ansible range declared in the checkout; undefined if it declares none, or only the version is known. */
   readonly ansibleBound?: AnsibleBound | undefined;
 }

@@ -97,7 +97,8 @@ export const violationCodes = {
   },
   "kubespray-version-unsupported": {
     meaning: "quorate does not support the playbooks of this kubespray version.",
-    cause: "The kubespray version is too old or too new.",
+    cause:
+      "The kubespray version is too old, or newer than the last reviewed release. A checkout of the development branch counts as the next release.",
     act: "Use a kubespray release in the range that the message shows. The release must also support the installed Kubernetes version.",
   },
   "main-address-unknown": {

@@ -81,9 +81,11 @@ describe("quorate inventory", () => {
     expect(code).to.equal(0);
     expect(readdirSync(join(folder, "out")).sort()).to.deep.equal([
       "PROOF.md",
+      "action_plugins",
       "fetch-snapshot.yml",
       "finish.yml",
       "group_vars",
+      "guard-reset.yml",
       "hosts.ini",
       "inventory.patch",
       "preflight.yml",
@@ -175,7 +177,9 @@ describe("quorate inventory", () => {
     expect(snapshot.out).to.contain(
       `:\n  ${before} -e etcd_snapshot=/home/sample/k8s_backup/etcd-snapshot.db ${after}\n`,
     );
-    expect(readFileSync(join(folder, "out/recover.sh"), "utf8")).to.contain(`\nplay ${before} -e etcd_snapshot=`);
+    expect(readFileSync(join(folder, "out/recover.sh"), "utf8")).to.contain(
+      `\nplay ${before.replace(" recover-", ' "$here/guard-reset.yml"$&')} -e etcd_snapshot=`,
+    );
   });
 
   it("uses the observed facts, and compares them with the hosts that are named as broken", async () => {

@@ -10,7 +10,7 @@ import { copySite, releases, releasesWith, type Site } from "./site";
 
 const withPreflight = releasesWith("site/recovery/preflight.yml");
 
-for (const release of releases.slice(0, -1)) {
+for (const release of releases) {
   describe(`the recovery directory of ${release}`, () => {
     let site: Site;
     let resource: ResourceType;
@@ -39,14 +39,14 @@ for (const release of releases.slice(0, -1)) {
     }
 
     it("has drifted if it was never started, and up rewrites it", async () => {
-      const { inputs, context, log, playbook } = recorded();
+      const { inputs, context, log } = recorded();
       expect(resource.check(inputs)).to.deep.equal({ kind: "valid", inputs: { ...inputs, programFolder: "." } });
       expect(resource.diff(inputs, { ...inputs, programFolder: "." })).to.deep.equal([]);
-      expect((await resource.read(inputs, context)).inputs.unproven).to.include.keys("prepare.yml");
+      expect((await resource.read(inputs, context)).inputs.unproven).to.include.keys("guard-reset.yml");
       if (withPreflight.includes(release)) expect(log).to.deep.equal([]);
       else expectWording(log);
       const { outputs } = await resource.converge(inputs, context);
-      expect(site.read("recovery/prepare.yml")).not.to.equal(playbook);
+      expect(site.read("recovery/recover.sh")).to.contain("guard-reset.yml");
       expect((await resource.read(inputs, { ...context, recorded: outputs })).inputs).to.deep.equal(inputs);
     });
 
@@ -56,6 +56,25 @@ for (const release of releases.slice(0, -1)) {
         const { unproven } = (await resource.read(inputs, context)).inputs;
         expect(unproven).to.have.property("preflight.yml").that.includes("without checking the live hosts");
       });
+
+    if (withPreflight.includes(release)) {
+      it("is kept for its recover.sh if it was interrupted", async () => {
+        const { inputs, context, playbook } = recorded("started", "id");
+        expect((await resource.converge(inputs, context)).outputs.digest).to.equal(context.recorded.digest);
+        expect(site.read("recovery/prepare.yml")).to.equal(playbook);
+      });
+
+      it("is not resumed with kubespray v2.32, whose reset it does not guard", async () => {
+        const { inputs: old, context: before, log, playbook } = recorded("started", "id");
+        const inputs = { ...old, kubesprayVersion: "v2.32.0" };
+        const context = { ...before, recorded: { ...before.recorded, kubesprayVersion: "v2.32.0" } };
+        const { unproven } = (await resource.read(inputs, context)).inputs;
+        expect(unproven).to.have.property("guard-reset.yml").that.includes("kubeadm reset");
+        expectWording(log);
+        await expectRejection(resource.converge(inputs, context), "input");
+        expect(site.read("recovery/prepare.yml")).to.equal(playbook);
+      });
+    }
 
     for (const marker of ["started", "preserved"])
       it(`is not overwritten if it contains ${marker}`, async () => {

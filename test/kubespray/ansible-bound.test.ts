@@ -13,7 +13,6 @@ describe("ansibleViolation", () => {
     ["v2.32.0", "ansible-playbook [core 2.19.3]", true],
     ["v2.32.0", "ansible-playbook [core 2.18.19]", false],
     ["v2.32.0", "ansible-playbook [core 2.20.0]", false],
-    ["v2.33.0", "ansible-playbook [core 2.20.0]", true],
     ["v2.31.0", "ansible-playbook [core 2.18.0]", true],
     ["v2.31.0", "ansible-playbook [core 2.18.19]", true],
     ["v2.31.0", "ansible-playbook [core 2.19.0]", false],
@@ -36,7 +35,6 @@ describe("ansibleViolation", () => {
 
 describe("ansibleRequirement", () => {
   const cases: readonly (readonly [tag: string, requirement: string])[] = [
-    ["v2.33.0", "ansible-core"],
     ["v2.32.0", "ansible-core>=2.19.0,<2.20.0"],
     ["v2.31.0", "ansible-core>=2.18.0,<2.19.0"],
     ["v2.20.0", "ansible-core>=2.11.0,<2.13.0"],
@@ -57,9 +55,9 @@ describe("the Ansible requirement of a checkout on disk", () => {
   const cases = [
     ["v2.31.0", "playbooks/ansible_version.yml", check("2.19.1", "2.21.0"), "ansible-core>=2.19.1,<2.21.0"],
     ["v2.21.0", "ansible_version.yml", check('"2.12"', "'2.14'"), "ansible-core>=2.12.0,<2.14.0"],
-    ["v2.40.0", "meta/runtime.yml", 'requires_ansible: ">=2.25.0,<2.26.0"\n', "ansible-core>=2.25.0,<2.26.0"],
+    ["v2.32.0", "meta/runtime.yml", 'requires_ansible: ">=2.25.0,<2.26.0"\n', "ansible-core>=2.25.0,<2.26.0"],
     ["v2.31.0", "meta/runtime.yml", 'requires_ansible: ">=2.18.0"\n', "ansible-core>=2.18.0,<2.19.0"],
-    ["v2.40.0", "playbooks/ansible_version.yml", check("{{ a }}", "{{ b }}"), "ansible-core"],
+    ["v2.32.0", "playbooks/ansible_version.yml", check("{{ a }}", "{{ b }}"), "ansible-core>=2.19.0,<2.20.0"],
   ] as const;
   for (const [tag, file, text, requirement] of cases) {
     it(`is ${requirement} for ${tag} with its ${file}`, () => {

@@ -13,7 +13,7 @@ describe("the golden recovery directories", () => {
   for (const name of names) {
     it(`match the files of ${name} (QUORATE_TEST_GOLDEN=update rewrites them)`, () => {
       const directory = join(golden, name);
-      const files = Object.entries(recoveryOf(name).files).filter(([path]) => !path.startsWith("scripts/"));
+      const files = Object.entries(recoveryOf(name).files).filter(([path]) => !path.includes("/"));
       if (process.env.QUORATE_TEST_GOLDEN === "update") {
         rmSync(directory, { recursive: true, force: true });
         writeFiles(directory, Object.fromEntries(files));

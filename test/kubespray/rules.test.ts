@@ -1,12 +1,10 @@
 import { expect } from "chai";
 import type { Site } from "../../src/kubespray/inventory";
 import { checkWrittenInventory, deriveRecovery } from "../../src/kubespray/prove/recovery";
-import { describeAnsibleBound } from "../../src/kubespray/read/ansible-bound";
 import { parseIniInventory } from "../../src/kubespray/read/parse-ini";
 import { expectWording } from "../wording";
 import { situationNamed } from "./derived-situation";
 import { requestOf } from "./situations";
-import { treeOfTag } from "./trees";
 
 /** Returns the violations after the inventory of a verified recovery is edited. */
 function violationsAfter(name: string, edit: (text: string) => string): readonly string[] {
@@ -196,15 +194,11 @@ describe("deriveRecovery with an unknown kubespray version", () => {
     return deriveRecovery(site, requestOf(situation), situation.facts);
   };
 
-  it("notes the latest checked version for a newer tag, and assumes no Ansible version range", () => {
-    const result = derive("v2.40.0");
-    if (result.kind === "refused") return expect.fail(result.violations[0]?.message);
-    const notes = result.proof.notes.filter((note) => note.includes("v2.40"));
-    expect(notes.join()).to.contain("v2.32");
-    expectWording(notes);
-    const texts = result.files.map(({ text }) => text).join();
-    expect(texts).to.contain(describeAnsibleBound(treeOfTag("v2.40.0")));
-    expect(texts).not.to.match(/ansible-core (>=|from) \d/);
+  it("refuses a release that was not reviewed [guard: kubespray-unreviewed]", () => {
+    const result = derive("v2.33.0");
+    const [violation] = result.kind === "refused" ? result.violations : [];
+    expect(violation?.code).to.equal("kubespray-version-unsupported");
+    expectWording(violation?.message, violation?.smallestChange);
   });
 
   it("refuses another major version", () => {

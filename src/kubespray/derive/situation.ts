@@ -5,7 +5,6 @@ import { type Advice, advice, quorate } from "../../core/advice";
 import { type Finding, note } from "../../core/finding";
 import { majorityOf } from "../../core/majority";
 import type { Site } from "../inventory";
-import { ansibleBoundOf, describeAnsibleBound } from "../read/ansible-bound";
 import { withDynamicGroups } from "../read/dynamic-groups";
 import { EffectiveVariables } from "../read/effective-variables";
 import { newestMinor, oldestMinor, type TagTraits, tagOf, tagTraits } from "../read/kubespray-version";
@@ -23,6 +22,8 @@ export function assessSituation(given: Site, request: RecoveryRequest, facts: Et
   const { tree } = request;
   if (tree === undefined || tree.major !== 2 || tree.minor < oldestMinor)
     return { violations: [versionViolation(tree)] };
+  // guard: kubespray-unreviewed
+  if (tree.minor > newestMinor) return { violations: [unreviewed(tree)] };
   const traits = tagTraits(tree);
   const site = withDynamicGroups(given, tree);
   const variables = new EffectiveVariables(site);
@@ -54,25 +55,7 @@ export function assessSituation(given: Site, request: RecoveryRequest, facts: Et
   if (broken.violations.length > 0) return { violations };
   // guard: kubeadm-etcd-without-survivor
   if (isStacked && survivors === 0) return { violations: [...violations, withoutSurvivor] };
-  const notes: Finding[] = [];
-  if (tree.minor > newestMinor) {
-    notes.push(
-      note(
-        "kubespray-newer",
-        "kubespray",
-        `kubespray v2.${tree.minor} is newer than v2.${newestMinor}, the latest version that quorate was checked against. Compare roles/recover_control_plane and roles/etcd between the two versions before you run the recovery.`,
-      ),
-    );
-  }
-  if (ansibleBoundOf(tree) === undefined)
-    notes.push(
-      note(
-        "ansible-version-unknown",
-        "kubespray",
-        `${describeAnsibleBound(tree)} Install the packages in its requirements.txt. With --kubespray-dir, quorate reads the required version from the checkout.`,
-      ),
-    );
-  notes.push(...repetitionNotes(site, new Set(["etcd", traits.controlPlaneGroup])));
+  const notes: Finding[] = [...repetitionNotes(site, new Set(["etcd", traits.controlPlaneGroup]))];
   for (const { path } of site.extraVars.filter((file) => file.variables === undefined)) {
     notes.push(
       note(
@@ -148,6 +131,14 @@ function versionViolation(tree: KubesprayTree | undefined): Violation {
         ? `kubespray v${tree.major} is not supported: quorate supports v2.${oldestMinor} to v2.${newestMinor}`
         : `kubespray ${tagOf(tree)} does not support the broken_* groups (added in v2.${oldestMinor}.0)`,
     smallestChange: `use a kubespray release from v2.${oldestMinor} to v2.${newestMinor} that supports the installed Kubernetes version`,
+  };
+}
+
+function unreviewed({ minor }: KubesprayTree): Violation {
+  return {
+    code: "kubespray-version-unsupported",
+    message: `kubespray v2.${minor} is newer than v2.${newestMinor}, the last release whose playbooks were reviewed for tasks that delete data`,
+    smallestChange: `upgrade quorate, or use v2.${newestMinor} if it supports the cluster; or compare the roles recover_control_plane, etcd and kubernetes with v2.${newestMinor} yourself, and pass --kubespray-version v2.${newestMinor}.0`,
   };
 }
 

@@ -25,7 +25,7 @@ import type {
 import { type RecoveryCommand, recoveryCommand } from "../text/command";
 import { followUpWork, patchName } from "../text/follow-up";
 import { renderInventory, renderInventoryTemplate } from "../text/inventory";
-import { renderPlaybooks } from "../text/playbooks";
+import { renderPlaybooks, renderResetGuard } from "../text/playbooks";
 import { renderProof, renderRecover } from "../text/recovery-files";
 import { firstRestore } from "../text/survivors";
 import type { Derivation } from "./proof-context";
@@ -64,7 +64,7 @@ function filesOf(texts: ReadonlyMap<string, string>): readonly RenderedFile[] {
   return [...texts].map(([path, text]) => ({ path, text, isExecutable: path === "recover.sh" }));
 }
 
-/** Returns only the inventory with filled broken groups, its variables and its command. */
+/** Returns only the inventory with filled broken groups, its variables, the guard of `kubeadm reset` and its command. */
 function stockRecovery(
   { situation, derived, inventoryPath, texts }: Derivation,
   recovery: RecoveryCommand,
@@ -87,7 +87,7 @@ function stockRecovery(
     followUp: followUpWork(situation, withKeptNames(situation, derived)).tasks,
   };
   const kept = ["recovery-vars.yml", ...(situation.site.variablesSources ?? [])];
-  const files = new Map([...texts].filter(([path]) => kept.includes(path)))
+  const files = new Map([...[...texts].filter(([path]) => kept.includes(path)), ...renderResetGuard(derived)])
     .set(inventoryPath, renderInventory(withBrokenGroups(situation, derived)))
     .set("PROOF.md", renderProof(situation, proof, command));
   return { kind: "proven", files: filesOf(files), proof, command: command.playbook };

@@ -1,9 +1,9 @@
 // The Ansible versions that each kubespray release supports. With other versions the playbook aborts or, worse, misreads conditions.
-// Source: ansible_version.yml of each tag; for v2.32, kubespray's change to Ansible 12.3.0 (pull request 13282).
+// Source: ansible_version.yml of each tag.
 
 import { compareVersions, parseVersion } from "../../core/version";
 import type { AnsibleBound, KubesprayTree, Violation } from "../recovery";
-import { newestMinor, tagOf } from "./kubespray-version";
+import { tagOf } from "./kubespray-version";
 
 const knownBounds: readonly (readonly [fromMinor: number, min: string, below: string])[] = [
   [32, "2.19.0", "2.20.0"],
@@ -17,30 +17,26 @@ const knownBounds: readonly (readonly [fromMinor: number, min: string, below: st
   [18, "2.9.0", "2.12.0"],
   [16, "2.9.0", "2.11.0"],
   [15, "2.9.0", "2.10.0"],
-  // kubespray releases before v2.15 declare no upper bound, but they use `include`, which later Ansible versions reject.
-  [0, "2.8.0", "2.10.0"],
 ];
 
-/** Returns the version range declared in the checkout, or else the known range for its release. Undefined if the release is too new. */
-export function ansibleBoundOf({ major, minor, ansibleBound }: KubesprayTree): AnsibleBound | undefined {
-  if (ansibleBound !== undefined) return ansibleBound;
-  if (major !== 2 || minor > newestMinor) return undefined;
+// kubespray releases before v2.15 declare no upper bound, but they use `include`, which later Ansible versions reject.
+const oldestBound: AnsibleBound = { min: "2.8.0", below: "2.10.0" };
+
+/** Returns the version range declared in the checkout, or else the known range for its release. */
+export function ansibleBoundOf({ minor, ansibleBound }: KubesprayTree): AnsibleBound {
   const known = knownBounds.find(([fromMinor]) => minor >= fromMinor);
-  return known && { min: known[1], below: known[2] };
+  return ansibleBound ?? (known === undefined ? oldestBound : { min: known[1], below: known[2] });
 }
 
 /** Describes the supported version range in one sentence. */
 export function describeAnsibleBound(tree: KubesprayTree): string {
   const bound = ansibleBoundOf(tree);
-  if (bound === undefined) return `The ansible-core version required by kubespray ${tagOf(tree)} is unknown.`;
   return `kubespray ${tagOf(tree)} requires ansible-core >= ${bound.min} and < ${bound.below}.`;
 }
 
 /** Returns the pip requirement for a supported Ansible. The package became ansible-base in 2.10 and ansible-core in 2.11. */
 export function ansibleRequirement(tree: KubesprayTree): string {
-  const bound = ansibleBoundOf(tree);
-  if (bound === undefined) return "ansible-core";
-  const { min, below } = bound;
+  const { min, below } = ansibleBoundOf(tree);
   if (isBelow("2.11.0", below)) return `ansible-core>=${isBelow(min, "2.11.0") ? "2.11.0" : min},<${below}`;
   const lowest = isBelow("2.10.0", below) ? "ansible-base>=2.10.0" : `ansible>=${min}`;
   return `${lowest},<${below}`;
@@ -48,9 +44,8 @@ export function ansibleRequirement(tree: KubesprayTree): string {
 
 /** Returns a violation if `program` is known to be incompatible with the kubespray checkout. `found` is its `--version` output. */
 export function ansibleViolation(tree: KubesprayTree, program: string, found: string): Violation | undefined {
-  const bound = ansibleBoundOf(tree);
   const version = /^ansible-playbook [^0-9\n]*(\d[\d.]*)/.exec(found)?.[1];
-  if (version !== undefined && (bound === undefined || isWithin(version, bound))) return undefined;
+  if (version !== undefined && isWithin(version, ansibleBoundOf(tree))) return undefined;
   return {
     code: "ansible-version",
     message: `${program} is version ${version ?? "unknown"}; ${describeAnsibleBound(tree)}`,

@@ -1,5 +1,5 @@
 // Describes the differences between kubespray releases that affect a recovery.
-// Source: kubespray tags v2.13.0 to v2.31.0 and, for v2.32, its development branch of 2026-08: roles/recover_control_plane, roles/etcd.
+// Source: kubespray tags v2.13.0 to v2.32.0: roles/recover_control_plane, roles/etcd and roles/kubernetes/control-plane.
 
 import type { KubesprayTree } from "../recovery";
 
@@ -13,17 +13,19 @@ export const oldestMinor = 13;
 export const newestMinor = 32;
 
 /** Returns the traits of a release (v2.13 or later). */
-export function tagTraits({ minor }: KubesprayTree) {
+export function tagTraits({ minor, defaultsRole }: KubesprayTree) {
   return {
     controlPlaneGroup: minor >= 16 ? "kube_control_plane" : "kube-master",
     brokenControlPlaneGroup: minor >= 16 ? "broken_kube_control_plane" : "broken_kube-master",
     /** True if the etcd role reads main_access_ip before any task has set it. */
     needsMainAddresses: minor >= 28,
-    defaultsRole: minor >= 28 ? "kubespray_defaults" : "kubespray-defaults",
+    defaultsRole: defaultsRole ?? (minor >= 28 ? "kubespray_defaults" : "kubespray-defaults"),
     /** True if the workers get etcd certificates only for some network plugins. */
     hasOptionalWorkerKeys: minor >= 20,
     /** True if every Ansible version that this release accepts has the `timeout` keyword, which came with 2.10. */
     hasTaskTimeout: minor >= 20,
+    /** True if a control-plane host runs `kubeadm reset` after its first join has failed. */
+    resetsAfterFailedJoin: minor >= 32,
   };
 }
 

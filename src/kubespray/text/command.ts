@@ -11,6 +11,9 @@ import { fromProgram, pathWord } from "./program-paths";
 /** Retries for joining a member. kubespray's default of 4 is too low when a member must copy data first. */
 const etcdRetries = 10;
 
+/** The playbook that keeps `kubeadm reset` away from etcd's data, in every run that includes it. */
+export const resetGuard = "guard-reset.yml";
+
 /** Commands and variables of a recovery. */
 export type RecoveryCommand = Readonly<ReturnType<typeof recoveryCommand>>;
 
@@ -41,18 +44,23 @@ export function recoveryCommand({ request, site, traits, hasQuorum, isStacked, c
   const followUp = isTaco ? "kubespray/cluster.yml" : "cluster.yml";
   // The recovery playbook adds nothing if kubeadm runs etcd, and would point each API server away from its local member.
   const recovery = isStacked ? followUp : (request.tree?.playbook ?? playbookNames[request.flavor][0]);
-  const playbook = [...base, quoteWord(recovery)];
-  playbook.push("--limit", quoteWord(`etcd,${traits.controlPlaneGroup}`));
+  const playbook = [quoteWord(recovery), "--limit", quoteWord(`etcd,${traits.controlPlaneGroup}`)];
   if (isTaco) playbook.push(...documented.flatMap(inlineVariable), "--skip-tags=external-provisioner");
+  const guard = pathWord(program, join(dirname(request.inventoryAs), resetGuard));
+  const inScript = [...base, `"$here/${resetGuard}"`];
   return {
-    /** The recovery playbook. */
-    playbook: playbook.join(" "),
+    /** The recovery playbook, as printed. Older releases reset only a half-installed host, and prepare.yml leaves none. */
+    playbook: [...base, ...(traits.resetsAfterFailedJoin || request.withBrokenGroups ? [guard] : []), ...playbook].join(
+      " ",
+    ),
+    /** The same in recover.sh, where it is always guarded: a fork may have taken the reset from a later release. */
+    inScript: [...inScript, ...playbook].join(" "),
     /** The command for prepare.yml and verify.yml, without the playbook path. */
     preparation: base.join(" "),
     /** Fills kubespray's fact cache. */
     facts: [...base, isTaco ? "kubespray/playbooks/facts.yml" : "playbooks/facts.yml"].join(" "),
-    /** The follow-up run of cluster.yml, without `--limit`. */
-    followUp: [...base, followUp].join(" "),
+    /** The follow-up run of cluster.yml in recover.sh, without `--limit`. */
+    followUp: [...inScript, followUp].join(" "),
     /** The paths of the kubespray playbooks to run, as passed to Ansible. */
     playbooks: [recovery, ...(request.withFollowUp ? [followUp] : [])],
     /** The content of recovery-vars.yml. tacoplay's documented procedure passes its own variables on the command line. */

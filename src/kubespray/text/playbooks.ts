@@ -8,6 +8,7 @@ import type { Situation } from "../derive/situation";
 import type { PreparationStep } from "../preparation-step";
 import type { ProgramLocation } from "../recovery";
 import { eventsAdvice } from "../violation-codes";
+import { resetGuard } from "./command";
 import { renderInventoryTemplate, templateDirectory } from "./inventory";
 import { fromProgram } from "./program-paths";
 import { describeStep } from "./recovery-files";
@@ -20,7 +21,7 @@ export function renderPlaybooks(
 ): ReadonlyMap<string, string> {
   const { traits, renamed, hasQuorum } = situation;
   const { etcd, controlPlane, workers, nodes } = derived;
-  const files = new Map<string, string>();
+  const files = new Map(renderResetGuard(derived));
   const common = { ...traits, defaultsRole: `${rolesOf(situation)}/${traits.defaultsRole}` };
   const render = (name: string, view: object = {}) =>
     files.set(name, renderInventoryTemplate(`${name}.hbs`, { ...view, ...common }));
@@ -46,11 +47,22 @@ export function renderPlaybooks(
     first,
   });
   const used = [...[...files.values()].join().matchAll(/quorate_scripts: \[(.*)\]/g)];
-  for (const name of new Set(["common", ...used.flatMap(([, names = ""]) => names.split(", "))])) {
-    const path = `scripts/${name}.sh`;
-    files.set(path, readFileSync(join(templateDirectory, path), "utf8"));
-  }
+  for (const name of new Set(["common", ...used.flatMap(([, names = ""]) => names.split(", "))]))
+    files.set(...copyOf(`scripts/${name}.sh`));
   return render("settings.yml", settingsOf(planOf(situation, derived), situation.request.program));
+}
+
+/** Returns the guard's playbook, plugin and script, by path. */
+export function renderResetGuard({ etcd }: DerivedInventory): ReadonlyMap<string, string> {
+  return new Map([
+    [resetGuard, renderInventoryTemplate(`${resetGuard}.hbs`, { hosts: etcd.slice(0, 1) })],
+    copyOf("action_plugins/command.py"),
+    copyOf("scripts/guard-reset.sh"),
+  ]);
+}
+
+function copyOf(path: string): [path: string, text: string] {
+  return [path, readFileSync(join(templateDirectory, path), "utf8")];
 }
 
 function rolesOf({ request, tree }: Situation): string {

@@ -9,7 +9,6 @@ import type { Situation } from "../derive/situation";
 import { inventoryFileName } from "../inventory";
 import type { PreparationStep } from "../preparation-step";
 import { ansibleBoundOf, describeAnsibleBound } from "../read/ansible-bound";
-import { versionCheckPlaybook } from "../read/kubespray-tree";
 import { tagOf } from "../read/kubespray-version";
 import type { Procedure, Proof } from "../recovery";
 import type { RecoveryCommand } from "./command";
@@ -71,8 +70,7 @@ export function renderRecover(
     programs: request.ansible === undefined ? "" : dirname(request.ansible),
     title: `Recovery: ${describeProcedure(chosen.procedure)}.`,
     directory: word(tree.directory),
-    bound: ansibleBoundOf(tree) ?? "",
-    versionCheck: request.flavor === "taco" ? `kubespray/${versionCheckPlaybook}` : versionCheckPlaybook,
+    bound: ansibleBoundOf(tree),
     ansibleRule: describeAnsibleBound(tree),
     snapshot: !hasQuorum && request.source.kind === "snapshot" ? word(request.source.path) : "",
     pkiBackup: word(request.pkiBackup),
@@ -81,7 +79,7 @@ export function renderRecover(
       .filter(({ path }) => isAbsolute(path))
       .map(({ name, path }) => ({ name, path: word(path) })),
     prepareCommand: command.preparation,
-    command: command.playbook,
+    command: command.inScript,
     playbooks: command.playbooks,
     followUp: request.withFollowUp ? command.followUp : "",
   });

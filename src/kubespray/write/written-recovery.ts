@@ -5,8 +5,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { filesBelow } from "../../core/files-below";
 import { checkWrittenInventory } from "../prove/recovery";
+import { tagTraits } from "../read/kubespray-version";
 import type { LoadedRecoveryOptions } from "../read/recovery-options";
 import type { RecoveryResult, RenderedFile } from "../recovery";
+import { resetGuard } from "../text/command";
 
 /** Maps each file name or violation code to its problem. Empty if the recovery directory is still valid. */
 export type Unproven = Readonly<Record<string, string>>;
@@ -17,13 +19,17 @@ export function digestOf(files: readonly Pick<RenderedFile, "path" | "text">[]):
   return createHash("sha256").update(JSON.stringify(texts)).digest("hex");
 }
 
-const preflight = "preflight.yml";
-
-/** Returns the known safety defect of a directory's scripts. Releases that wrote no preflight.yml have this defect. */
-export function findSafetyDefect(directory: string): string | undefined {
-  const has = (name: string): boolean => existsSync(join(directory, name));
-  if (!has("prepare.yml") || has(preflight) || has("finished")) return undefined;
-  return "prepare.yml stops etcd without checking the live hosts first, so a wrong host name can cause the loss of quorum";
+/** Returns the known safety defect of a directory that an earlier release wrote, and the missing file that shows it. */
+export function findSafetyDefect({ folder, request: { tree } }: LoadedRecoveryOptions) {
+  const has = (name: string): boolean => existsSync(join(folder, name));
+  if (!has("prepare.yml") || has("finished")) return undefined;
+  if (!has("preflight.yml"))
+    return {
+      missing: "preflight.yml",
+      text: "prepare.yml stops etcd without checking the live hosts first, so a wrong host name can cause the loss of quorum",
+    };
+  if (has(resetGuard) || tree === undefined || !tagTraits(tree).resetsAfterFailedJoin) return undefined;
+  return { missing: resetGuard, text: "after a failed join, kubespray runs kubeadm reset, which deletes etcd's data" };
 }
 
 /**
@@ -36,11 +42,11 @@ export function diffWrittenRecovery(order: LoadedRecoveryOptions, result: Recove
   }
   const { site, request, facts } = order;
   const unproven: Record<string, string> = {};
+  const defect = findSafetyDefect(order);
   for (const { path, text } of result.files) {
     const full = join(order.folder, path);
     const written = existsSync(full) ? readFileSync(full, "utf8") : undefined;
-    const defect = path === preflight ? findSafetyDefect(order.folder) : undefined;
-    if (defect !== undefined) unproven[path] = `is missing: ${defect}`;
+    if (path === defect?.missing) unproven[path] = `is missing: ${defect.text}`;
     else if (written === undefined) unproven[path] = "is missing";
     else if (written !== text) {
       const isInventory = path === "hosts.ini" || path === "hosts.yml";

@@ -46,7 +46,11 @@ export function recoveryInventoryResource(
     const programFolder = resolve(workingDirectory, String(inputs.programFolder ?? "."));
     const derived = { ...(await deriveFromInputs({ ...inputs, programFolder }, observe)), programFolder };
     // Even hosts that look healthy again have not passed verify.yml.
-    if (isResumable(derived.order.folder) && isSameRequest(inputs, recorded))
+    if (
+      isResumable(derived.order.folder) &&
+      findSafetyDefect(derived.order) === undefined &&
+      isSameRequest(inputs, recorded)
+    )
       return { ...derived, isWhole: false, unproven: { site: unfinished }, recorded, isKept: true };
     const isKept = derived.earlier.isFinished && !isNeededAgain(derived) && isSameRequest(inputs, recorded);
     return { ...derived, unproven: unprovenOf(derived, recorded), recorded, isKept };
@@ -73,8 +77,9 @@ export function recoveryInventoryResource(
             ...(readSourceRecord(order.folder)?.summary ?? []),
           );
       }
-      const defect = findSafetyDefect(order.folder);
-      if (defect !== undefined) await context.log("warning", `do not run the recovery in ${order.folder}: ${defect}`);
+      const defect = findSafetyDefect(order);
+      if (defect !== undefined)
+        await context.log("warning", `do not run the recovery in ${order.folder}: ${defect.text}`);
     },
 
     async logPlan(observed, context) {

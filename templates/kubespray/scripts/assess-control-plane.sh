@@ -7,10 +7,10 @@ lost_addresses="$lost $(values address "$lost") $(values api-address "$lost")"
 
 # Without a load balancer, the cluster's endpoint is the address that its first master had. The inventory may no longer have it.
 if [ -n "$BROKEN_CONTROL_PLANE" ] && [ -z "$(having has-balancer "$surviving")$(having endpoint-works "$surviving")" ]; then
-  known="$lost_addresses $(values address "$surviving") $(values own-address "$surviving")"
+  known="$lost_addresses $(values address "$surviving") $(values own-address "$surviving") $(values declared-endpoint "$surviving")"
   for address in $(values endpoint "$surviving" | tr ' ' '\n' | sed -n "s#^https://\([0-9.]*\):$API_PORT\$#\1#p; s#^https://\[\(.*\)\]:$API_PORT\$#\1#p"); do
     contains "$known 127.0.0.1 ::1" "$address" && continue
-    echo "not checked: the endpoint $address is on no surviving master, so it counts as a lost master's former address; if it is a load balancer, set loadbalancer_apiserver"
+    echo "not checked: the endpoint $address is on no surviving master, so it counts as a lost master's former address; if it is a load balancer, set loadbalancer_apiserver (after kubespray v2.32: kube_apiserver_endpoint)"
     lost_addresses="$lost_addresses $address"
   done
 fi

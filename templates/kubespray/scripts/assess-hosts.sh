@@ -136,7 +136,9 @@ check_storage() {
   # A snapshot and the database may share a disk, and etcd allocates two WAL files of 64 MB.
   room=$((2 * ${database:-0} + 131072))
   for host in $seen; do
-    if [ "$host" = "$FIRST_ETCD" ]; then need_space "$host" kept "$room"; else need_space "$host" kept 10240; fi
+    archive=
+    if contains "$BROKEN_ETCD" "$host"; then archive=$(fact "$host" archive-kb); fi
+    if [ "$host" = "$FIRST_ETCD" ]; then need_space "$host" kept "$room"; else need_space "$host" kept $((10240 + ${archive:-0})); fi
     contains "$ETCD_HOSTS" "$host" || continue
     if has "$host" other-listeners; then
       # guard: listeners-differ
@@ -157,7 +159,7 @@ check_storage() {
     if has "$host" wal-directory; then
       # guard: wal-directory
       problem wal-directory "$host: etcd has a separate WAL directory, $(fact "$host" wal-directory), which this recovery does not move" \
-        "stop etcd there, move that directory to member/wal in the data directory, and remove ETCD_WAL_DIR from /etc/etcd.env and etcd_extra_vars"
+        "stop etcd there, move that directory to member/wal in the data directory, and remove the setting from /etc/etcd.env or etcd.yaml, and from etcd_extra_vars"
     fi
   done
   if [ "$(df -Pk "$DIRECTORY" | awk 'NR == 2 { print $4 }')" -lt "${database:-0}" ]; then

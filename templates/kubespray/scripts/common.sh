@@ -167,6 +167,11 @@ staged_data() {
   beside_data "quorate-$ID-staged"
 }
 
+# Checks whether the old data must leave its file system.
+is_archive_copied() {
+  [ "$STACKED" = yes ] && mountpoint -q "$(readlink -m "$DATA")"
+}
+
 stop_etcd_and_archive() {
   # guard: stop-serving-member
   if etcd_serves; then fail "refusing to stop etcd: the member is part of a quorum"; fi
@@ -178,10 +183,13 @@ stop_etcd_and_archive() {
   stop_unit etcd
   # After a reboot, a member without data could start an empty cluster.
   if has_unit etcd; then systemctl disable etcd.service; fi
-  [ -e "$DATA/member" ] || return 0
-  archive=$(unused_path "$(beside_data "quorate-$ID")")
+  # `kubeadm join` needs an empty data directory. Earlier archives and a separate WAL may be in it too.
+  if [ "$STACKED" = yes ]; then set -- ! -name lost+found; else set -- -name member; fi
+  [ -d "$DATA" ] && [ -n "$(find "$DATA/" -mindepth 1 -maxdepth 1 "$@")" ] || return 0
+  if is_archive_copied; then archive=$KEPT/etcd; else archive=$(beside_data "quorate-$ID"); fi
+  archive=$(unused_path "$archive")
   mkdir "$archive"
-  mv "$DATA/member" "$archive/member"
+  find "$DATA/" -mindepth 1 -maxdepth 1 "$@" -exec mv -t "$archive" {} +
 }
 
 # Runs kubectl through the endpoint in admin.conf.

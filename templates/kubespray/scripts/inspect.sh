@@ -99,6 +99,11 @@ inspect_etcd_files() {
     fact other-data-directory "$configured"
   fi
   fact wal-directory "$(etcd_setting ETCD_WAL_DIR)"
+  if [ -f "$MANIFESTS/etcd.yaml" ]; then
+    wal=$(sed -n 's/^ *- --wal-dir=//p' "$MANIFESTS/etcd.yaml")
+    case $wal in "$DATA"/*) ;; *) fact wal-directory "$wal" ;; esac
+  fi
+  if is_archive_copied; then fact archive-kb "$(du -sk "$DATA/" | cut -f 1)"; fi
   inspect_space data "$DATA"
   [ -f "$FSTAB" ] || return 0
   awk -v data="$(readlink -m "$DATA")/" '$1 !~ /^#/ && $2 ~ /^\/./ { sub("/$", "", $2); if (index(data, $2 "/") == 1) print $2 }' "$FSTAB" |

@@ -4,7 +4,6 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { versionCheckPlaybook } from "../../../src/kubespray/read/kubespray-tree";
 import { recoveryOf } from "../../kubespray/derived-situation";
 import { type RecoverOptions, runRecover } from "../../kubespray/run-recover";
 import { writeFiles } from "../../kubespray/source-cases";
@@ -31,7 +30,7 @@ describe("recover.sh", () => {
     const common = "-b -i recovery/hosts.ini -e @recovery/recovery-vars.yml";
     expect(first.calls).to.deep.equal([
       `${common} ${folder}/out/prepare.yml`,
-      `${common} recover-control-plane.yml --limit etcd,kube_control_plane`,
+      `${common} ${folder}/out/guard-reset.yml recover-control-plane.yml --limit etcd,kube_control_plane`,
       `${common} ${folder}/out/finish.yml ${folder}/out/verify.yml`,
     ]);
     const second = await recover("only-etcd1-broken");
@@ -137,16 +136,6 @@ describe("recover.sh", () => {
       expectWording(error);
     });
   }
-
-  it("refuses an Ansible that fails the version check of an unknown kubespray release [guard: recover-failed-version-check]", async () => {
-    writeFiles(folder, { [versionCheckPlaybook]: "" });
-    const { code, error, calls } = await recover("only-etcd1-broken", {
-      request: { tree: treeOfTag("v2.40.0") },
-      failing: versionCheckPlaybook,
-    });
-    expect({ code, calls }).to.deep.equal({ code: 1, calls: [`-i localhost, -c local ${versionCheckPlaybook}`] });
-    expectWording(afterLastRecap(error));
-  });
 
   it("prints a guard's message, but not the rest of the task result, when quorate runs it", async () => {
     const whilePreparing = `echo 'fatal: [cp1]: FAILED! => {"stderr_lines": ["quorate: cp1: refused"], "stdout": "secret"}'; exit 2`;

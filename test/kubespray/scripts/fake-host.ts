@@ -16,6 +16,7 @@ export type Texts = Readonly<Record<string, string>>;
 /** The differences from a healthy host. Paths are relative to the host's root, which is `~` in variables and in output. */
 export interface Setup {
   readonly variables?: Texts;
+  readonly args?: readonly string[];
   readonly answers?: Answers;
   readonly files?: Texts;
   readonly without?: readonly string[];
@@ -25,7 +26,7 @@ export interface Setup {
 }
 
 const tools =
-  "awk cat chmod chown cp cut date dirname flock grep gzip find install ln mkdir mv od openssl paste readlink rm rmdir sed sh tail tar timeout touch tr wc";
+  "awk cat chmod chown cp cut date dirname du flock grep gzip find install ln mkdir mktemp mv od openssl paste readlink rm rmdir sed sh tail tar timeout touch tr wc";
 
 const fake = `#!/bin/sh
 call="\${0##*/}\${ETCDCTL_ENDPOINTS:+ $ETCDCTL_ENDPOINTS} $*"
@@ -33,7 +34,7 @@ printf '%s\\n' "$call" >>"$STATE/calls"
 . "$STATE/answers"
 `;
 const readOnlyCall =
-  /^(df|ip|mountpoint|pgrep|systemctl (is-|cat|show))| (get|endpoint|(alarm|member) list|snapshot (save|status)|--help)\b/;
+  /^(crictl ps|df|ip|mountpoint|pgrep|systemctl (is-|cat|show))| (get|endpoint|(alarm|member) list|snapshot (save|status)|--help)\b/;
 
 /** The variables that settings.yml gives every script. */
 export const settings = {
@@ -101,9 +102,10 @@ export class FakeHost {
       const program = join(this.state, "fake");
       fs.writeFileSync(program, fake, { mode: 0o755 });
       for (const name of tools.split(" ")) fs.symlinkSync(findTool(name), this.path(`../tools/${name}`));
-      for (const name of ["df", "ip", "mountpoint", "pgrep", "pkill", "sleep", "systemctl"])
+      for (const name of ["crictl", "df", "ip", "mountpoint", "pgrep", "pkill", "sleep", "systemctl"])
         fs.symlinkSync(program, this.path(`../tools/${name}`));
-      for (const name of ["etcd", "etcdctl", "etcdutl", "kubectl"]) fs.symlinkSync(program, this.path(`bin/${name}`));
+      for (const name of ["etcd", "etcdctl", "etcdutl", "kubeadm", "kubectl"])
+        fs.symlinkSync(program, this.path(`bin/${name}`));
     });
     afterEach(() => fs.rmSync(this.state, { recursive: true }));
   }
@@ -141,19 +143,23 @@ export class FakeHost {
     );
     const before = this.files();
     const lock = setup.isLocked ? ["flock", this.path("kept/recovery.lock")] : [];
-    const { status, stdout, stderr } = spawnSync(findTool("timeout"), ["50", ...lock, "sh", "-s"], {
-      input: [...variables, "{", ...texts, "} </dev/null\n"].join("\n"),
-      cwd: this.path(),
-      // openssl is slow to start if it loads the CAs of this machine.
-      env: {
-        ...setup.environment,
-        SSL_CERT_FILE: "/dev/null",
-        PATH: this.path("../tools"),
-        HOME: this.path(),
-        STATE: this.state,
+    const { status, stdout, stderr } = spawnSync(
+      findTool("timeout"),
+      ["50", ...lock, "sh", "-s", ...(setup.args ?? [])],
+      {
+        input: [...variables, "{", ...texts, "} </dev/null\n"].join("\n"),
+        cwd: this.path(),
+        // openssl is slow to start if it loads the CAs of this machine.
+        env: {
+          ...setup.environment,
+          SSL_CERT_FILE: "/dev/null",
+          PATH: this.path("../tools"),
+          HOME: this.path(),
+          STATE: this.state,
+        },
+        encoding: "utf8",
       },
-      encoding: "utf8",
-    });
+    );
     expect(this.read("../unexpected"), "calls without an answer").to.equal("");
     expect(stderr, "an error of the shell").not.to.match(/^sh: /m);
     const after = this.files();

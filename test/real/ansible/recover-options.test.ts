@@ -1,10 +1,11 @@
 // recover.sh with real Ansible: its options reach every playbook. The playbooks here only write a file on this machine.
 
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
+import { parse } from "yaml";
 import { deriveRecovery } from "../../../src/kubespray/prove/recovery";
 import { loadRecoveryOptions } from "../../../src/kubespray/read/recovery-options";
 import { writeRecovery } from "../../../src/kubespray/write/write-recovery";
@@ -32,7 +33,8 @@ describe("recover.sh with real Ansible", function () {
     return spawnSync(program, words, { cwd: folder, env, encoding: "utf8" });
   }
 
-  function writeSite(kubesprayVersion: string): void {
+  function writeSite(): void {
+    const kubesprayVersion = kubesprayTag();
     writeFiles(folder, { "site/hosts": threeNodes, "site/group_vars/all.yml": "secret: opened\n", password: "word\n" });
     const vault = join(dirname(tools.playbook), "ansible-vault");
     expect(run(vault, "encrypt", "--vault-password-file", "password", "site/group_vars/all.yml").status).to.equal(0);
@@ -48,21 +50,27 @@ describe("recover.sh with real Ansible", function () {
   }
 
   it("opens vaulted variables with a password file that is named by a relative path", () => {
-    writeSite(kubesprayTag());
+    writeSite();
     const { status, stdout, stderr } = run("out/recover.sh", "--vault-id", "site@password");
     expect(status, stdout + stderr).to.equal(0);
     expect(readFileSync(join(folder, "played"), "utf8")).to.equal("opened\n".repeat(4));
   });
 
-  it("lets the tree of an unknown release refuse the Ansible version before any playbook runs", () => {
-    writeSite("v2.99.0");
-    const tasks = [{ assert: { that: "ansible_version.major > 98", msg: "Ansible must be 99" } }];
-    const check = JSON.stringify([{ hosts: "all", gather_facts: false, tasks }]);
-    writeFiles(folder, { "tree/playbooks/ansible_version.yml": check });
-    const { status, stderr } = run("out/recover.sh", "--vault-password-file=password");
-    expect(status).to.equal(1);
-    expect(stderr).to.contain("Ansible must be 99");
-    expect(existsSync(join(folder, "played"))).to.equal(false);
+  it("reads the load balancer from kube_apiserver_endpoint", () => {
+    writeSite();
+    const plays = parse(readFileSync(join(folder, "out/preflight.yml"), "utf8"));
+    const facts = plays.find(({ name }) => name === "Inspect the hosts").tasks.at(-1);
+    const vars = { quorate_known_address: "", quorate_is_reachable: false, quorate_connection: {}, vip: "10.0.0.99" };
+    const tasks = [facts, { debug: { var: "quorate_facts" } }];
+    const play = { hosts: "cp1", gather_facts: false, vars, vars_files: ["settings.yml"], tasks };
+    writeFiles(folder, { "out/show.yml": JSON.stringify([play]) });
+    const show = (value: string) => {
+      const extra = JSON.stringify({ kube_apiserver_endpoint: value, credentials_dir: folder });
+      return run(tools.playbook, "-i", "cp1,", "--vault-password-file=password", "-e", extra, "out/show.yml").stdout;
+    };
+    expect(show("https://{{ vip }}:6443")).to.contain("cp1 declared-endpoint 10.0.0.99\\n");
+    // The default after v2.32.
+    expect(show("{{ undef() }}")).to.contain("cp1 declared-endpoint \\n");
   });
 
   it("finds the snapshot and the certificates of a program's recovery after the project has moved", () => {

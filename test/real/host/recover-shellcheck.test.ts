@@ -6,7 +6,6 @@ import { expect } from "chai";
 import { recoveryOf } from "../../kubespray/derived-situation";
 import { provenSituations } from "../../kubespray/proven-situations";
 import { templates } from "../../kubespray/scripts/fake-host";
-import { treeOfTag } from "../../kubespray/trees";
 import { hasShellcheck } from "../../shell/shellcheck";
 import { skip } from "../../skip";
 
@@ -28,7 +27,7 @@ describe("shellcheck on a kubespray recovery", function () {
   });
 
   it("accepts recover.sh", () => {
-    const unusual = recoveryOf("only-etcd1-broken", { tree: treeOfTag("v2.40.0"), inventoryAs: "/out/hosts.ini" });
+    const unusual = recoveryOf("only-etcd1-broken", { inventoryAs: "/out/hosts.ini" });
     const recoveries = [unusual, ...provenSituations.map(({ name }) => recoveryOf(name))];
     for (const script of new Set(recoveries.map(({ files }) => files["recover.sh"]))) expectClean(script);
   });

@@ -166,11 +166,6 @@ export const siteRules: readonly Rule[] = [
     title: "recover.sh rejects Ansible versions that this kubespray release does not support.",
     check: (context) => {
       const bound = ansibleBoundOf(context.situation.tree);
-      if (bound === undefined) {
-        const because =
-          "The supported versions for this release are unknown, so recover.sh runs kubespray's own version check first.";
-        return met(because, lineWith(context, "recover.sh", "version_check="));
-      }
       const because = `recover.sh requires ansible-core >= ${bound.min} and < ${bound.below}.`;
       return met(because, lineWith(context, "recover.sh", "sort -V -C"));
     },
@@ -179,7 +174,7 @@ export const siteRules: readonly Rule[] = [
     rule: "command",
     title: "The playbook is limited to the etcd and control-plane hosts, and no tag filter skips the recovery.",
     check: (context) => {
-      const { playbook } = context.command;
+      const playbook = context.command.inScript;
       const limit = `--limit etcd,${context.situation.traits.controlPlaneGroup}`;
       if (!playbook.includes(limit) || playbook.includes("--tags"))
         return violated("the command has the wrong limit or tags");

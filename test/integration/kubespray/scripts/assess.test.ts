@@ -26,6 +26,8 @@ const accepted: readonly (Assessment & { readonly decisions: Texts })[] = [
   ...[
     ["the endpoint is the former address of a host that has a new one", {}, " 10.0.0.99"],
     ["the endpoint is a virtual address on a survivor", { "own-address": "10.0.0.99" }, ""],
+    ["the endpoint is the load balancer in kube_apiserver_endpoint", { "declared-endpoint": "10.0.0.99" }, ""],
+    ["kube_apiserver_endpoint has its default of v2.32", { "declared-endpoint": "127.0.0.1" }, " 10.0.0.99"],
   ].map(([when, more, guessed]) => ({
     when,
     outage: twoLost,

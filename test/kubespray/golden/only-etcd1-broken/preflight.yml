@@ -1,4 +1,6 @@
 # Checks on the live hosts that the recovery is safe and can finish. It changes nothing on them, and writes its result to preflight.txt.
+- import_playbook: guard-reset.yml
+
 - name: Check that Ansible sees the expected inventory
   hosts: localhost
   vars: {ansible_become: false, ansible_connection: local}
@@ -85,6 +87,8 @@
           {% endif %}
           {% if loadbalancer_apiserver is defined %}
           {{ inventory_hostname }} has-balancer yes
+          {% elif inventory_hostname in quorate_plan.CONTROL_PLANE_HOSTS.split() %}
+          {{ inventory_hostname }} declared-endpoint {{ kube_apiserver_endpoint | default('') | urlsplit('hostname') | default('', true) }}
           {% endif %}
           {% if etcd_events_cluster_enabled | default(false) | bool %}
           {{ inventory_hostname }} events-enabled yes

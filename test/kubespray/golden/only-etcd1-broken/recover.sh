@@ -160,7 +160,7 @@ if [ -e "$here/finished" ]; then
 fi
 
 # Detect a missing playbook now, before etcd is stopped.
-for playbook in recover-control-plane.yml "$here/preflight.yml" "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml"; do
+for playbook in recover-control-plane.yml "$here/guard-reset.yml" "$here/preflight.yml" "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml"; do
   if [ ! -f "$playbook" ]; then
     # guard: recover-outside-kubespray
     fail "$playbook not found in $(pwd). Run this script from the kubespray directory, or run: KUBESPRAY_DIR=DIR $0"
@@ -335,7 +335,7 @@ check_syntax() {
 }
 
 check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml" "$@"
-check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane "$@"
+check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/guard-reset.yml" recover-control-plane.yml --limit etcd,kube_control_plane "$@"
 
 # Facts from before the outage may be wrong, so the recovery has its own cache.
 rm -rf "$here/fact-cache" "$here/preflight.txt" "$here/verify.txt"
@@ -350,7 +350,7 @@ fi
 [ ! -e "$here/started" ] || echo "resuming the recovery that started at $(cat "$here/started")"
 # prepare.yml begins with the preflight.
 play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$@"
-play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane "$@"
+play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/guard-reset.yml" recover-control-plane.yml --limit etcd,kube_control_plane "$@"
 play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/finish.yml" "$here/verify.yml" "$@"
 date -u +%Y-%m-%dT%H:%M:%SZ >"$here/finished"
 remove_working_files

@@ -160,7 +160,7 @@ if [ -e "$here/finished" ]; then
 fi
 
 # Detect a missing playbook now, before etcd is stopped.
-for playbook in recover-k8s-control-plane.yml "$here/preflight.yml" "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml"; do
+for playbook in recover-k8s-control-plane.yml "$here/guard-reset.yml" "$here/preflight.yml" "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml"; do
   if [ ! -f "$playbook" ]; then
     # guard: recover-outside-kubespray
     fail "$playbook not found in $(pwd). Run this script from the kubespray directory, or run: KUBESPRAY_DIR=DIR $0"
@@ -339,7 +339,7 @@ check_syntax() {
 }
 
 check_syntax ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml" "$@"
-check_syntax ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml recover-k8s-control-plane.yml --limit etcd,kube_control_plane -e etcd_retries=10 --skip-tags=external-provisioner "$@"
+check_syntax ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml "$here/guard-reset.yml" recover-k8s-control-plane.yml --limit etcd,kube_control_plane -e etcd_retries=10 --skip-tags=external-provisioner "$@"
 
 # Facts from before the outage may be wrong, so the recovery has its own cache.
 rm -rf "$here/fact-cache" "$here/preflight.txt" "$here/verify.txt"
@@ -354,7 +354,7 @@ fi
 [ ! -e "$here/started" ] || echo "resuming the recovery that started at $(cat "$here/started")"
 # prepare.yml begins with the preflight.
 play ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml "$here/prepare.yml" "$@"
-play ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml recover-k8s-control-plane.yml --limit etcd,kube_control_plane -e etcd_retries=10 --skip-tags=external-provisioner "$@"
+play ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml "$here/guard-reset.yml" recover-k8s-control-plane.yml --limit etcd,kube_control_plane -e etcd_retries=10 --skip-tags=external-provisioner "$@"
 play ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml "$here/finish.yml" "$here/verify.yml" "$@"
 date -u +%Y-%m-%dT%H:%M:%SZ >"$here/finished"
 remove_working_files
