@@ -280,6 +280,7 @@ describe("source files", () => {
       "src/adapters/verbose-nodes.ts",
       "src/bosh/director/bosh-nodes.ts",
       "src/bosh/director/set-aside-nodes.ts",
+      "src/runs/open/local-copies.ts",
       "src/runs/open/real-nodes.ts",
       "src/simulator/checkers/freshness.ts",
       "src/simulator/simulated-nodes.ts",
@@ -339,7 +340,6 @@ describe("source files", () => {
     expect(filesWith(/\brenameSync\b|\b(fs|promises)\.rename\b|\brename\b[^;]*from "node:fs/)).to.have.members([
       "src/core/durable-file.ts",
       // These move a directory or a finished file.
-      "src/backup/snapshot/stored.ts",
       "src/kubespray/derive/earlier-recovery.ts",
       "src/kubespray/write/write-recovery.ts",
     ]);

@@ -35,15 +35,24 @@ export function privateDirectory(): PrivateDirectory {
   return createIn(isUsable ? tmpdir() : "/tmp");
 }
 
+/** Returns the directory that scratch directories are created in. */
+export function scratchParent(): string {
+  return tmpdir();
+}
+
 /** Creates a private directory for decrypted data. It is always in TMPDIR, which the operator may have chosen for its size or encryption. */
 export function scratchDirectory(): PrivateDirectory {
   try {
     return createIn(tmpdir(), true);
   } catch (cause) {
-    throw inputError(`could not create a directory in ${tmpdir()}: ${(cause as NodeJS.ErrnoException).code}`, {
-      hint: "set TMPDIR to a writable directory that can hold copies of the database",
-      cause,
-    });
+    const { code } = cause as NodeJS.ErrnoException;
+    throw inputError(
+      code === "ENOSPC" ? `${tmpdir()} is full` : `could not create a directory in ${tmpdir()}: ${code}`,
+      {
+        hint: "set TMPDIR to a writable directory that can hold copies of the database",
+        cause,
+      },
+    );
   }
 }
 

@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { fullDiskError, isDiskFull } from "../adapters/disk-full";
 import { inputError, type RecoveryError } from "../core/errors";
 
 const reasons: Readonly<Record<string, string>> = {
@@ -20,7 +21,8 @@ const reasons: Readonly<Record<string, string>> = {
 /** Converts a file system error to an input error. Returns undefined for any other error. */
 export function toFileInputError(error: unknown): RecoveryError | undefined {
   if (!(error instanceof Error)) return undefined;
-  const { code = "", path: file, syscall } = error as NodeJS.ErrnoException;
+  const { code = "", path: file, dest = file, syscall } = error as NodeJS.ErrnoException & { dest?: string };
+  if (syscall !== undefined && dest !== undefined && isDiskFull(error)) return fullDiskError(error, dest);
   const reason = Object.hasOwn(reasons, code) ? reasons[code] : undefined;
   // Errors on an open file descriptor do not include the path.
   const place = file ?? (syscall === "write" || syscall === "fsync" ? "the output file" : undefined);

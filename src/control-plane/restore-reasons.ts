@@ -76,8 +76,7 @@ export const restoreReasons = {
   "restore-other-cluster": {
     meaning:
       "The data to restore may be from another cluster, or undeclared voters could keep the old cluster running.",
-    cause:
-      "Its members or its kube-system namespace are not the stack's. The machines may also have new names or addresses.",
+    cause: "Its identity or its members are not the stack's. The machines may also have new names or addresses.",
     act: "Check the stack and the source. If they are right, accept the risk that the refusal names.",
   },
   "restore-access-denied": {

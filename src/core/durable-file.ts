@@ -45,6 +45,8 @@ export function replaceFile(
     } catch {
       // The file may not exist, and the first error is the one to report.
     }
+    // An error on an open file does not name it.
+    if (error instanceof Error && "syscall" in error && !("path" in error)) Object.assign(error, { path });
     throw error;
   }
   if (sync) syncPath(dirname(path));

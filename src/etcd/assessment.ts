@@ -1,7 +1,10 @@
 // Types for the assessed state of the etcd cluster and of each declared member. src/etcd/plan computes that state from one
 // `EtcdNodeView` per node.
 
+import type { RecordedCas } from "../certificates/observation";
+import type { CopyIdentity, Generation } from "./identity";
 import type { KubeSystem } from "./kube-system";
+import type { CopyPlace } from "./local-copy";
 import type { MemberId } from "./member-id";
 import type { EtcdAlarm, EtcdMember, EtcdObservation } from "./observation";
 import type { SourceComparison } from "./source-comparison";
@@ -41,10 +44,11 @@ export interface EtcdBackup {
   readonly takenAtSeconds: number;
   /** File on the operator's machine. */
   readonly file: string;
-  /**
-   * True if the snapshot was stored under an earlier declaration and may predate a restore. Its revision is then not compared with
-   * the cluster's.
-   */
+  /** Whose data it is. Absent: the cluster's own. */
+  readonly identity?: CopyIdentity;
+  /** True if its cluster has had a quorum since it was stored. */
+  readonly isReleased?: boolean;
+  /** True if the cluster was restored or has served since. The snapshot's revision is then not compared with the cluster's. */
   readonly isUnconfirmed?: boolean;
 }
 
@@ -54,7 +58,7 @@ export function confirmedBackups({ backups }: EtcdHistory): readonly EtcdBackup[
 }
 
 /** Facts recorded by earlier runs. Without them, a wiped single-node store looks the same as a new cluster. */
-export interface EtcdHistory {
+export interface EtcdHistory extends CopyPlace {
   /** The highest recorded revision, `etcd.lastRevision`; undefined before the first run. */
   readonly lastRevision: number | undefined;
   /** The cluster for which `lastRevision` was recorded; undefined if unknown. */
@@ -65,6 +69,9 @@ export interface EtcdHistory {
   readonly lastCreatedBySeconds?: number;
   /** Without that UID: the `marks` that the cluster had. */
   readonly lastMarks?: readonly number[];
+  /** The IDs that the cluster has had, oldest first. The last one is `lastClusterId`. */
+  readonly generations?: readonly Generation[];
+  readonly lastAuthorities?: RecordedCas;
   /** True if this is a stack's state, even an empty one. Only a stack adopts a cluster, and only a stack can record consent. */
   readonly isOfStack?: true;
   /** True if this run has adopted the recorded cluster. Other clusters' members then rejoin it. It is not stored. */
@@ -77,13 +84,19 @@ export interface EtcdHistory {
   readonly lastRestore?: string;
   /** The peer URLs of the voters in the last recorded run. */
   readonly lastPeerUrls?: readonly string[];
+  /** The stored snapshots. In the etcd planner's input, only the cluster's own. */
   readonly backups: readonly EtcdBackup[];
+  /** The stored snapshots that are not known to be the cluster's. They are used only if a restore names them. */
+  readonly otherBackups?: readonly EtcdBackup[];
   /** Absent unless a restore is pending on real nodes. */
   readonly sourceComparison?: SourceComparison | undefined;
   /** Copies of data that differed between members. Absent: none. */
   readonly variants?: readonly EtcdVariant[] | undefined;
-  /** Directory on the operator's machine for collected snapshots. Default: the working directory. */
-  readonly directory?: string;
+}
+
+/** Finds a stored snapshot by its checksum, whichever cluster it is from. */
+export function storedWith({ backups, otherBackups = [] }: EtcdHistory, sha256: string | undefined) {
+  return [...backups, ...otherBackups].find((backup) => backup.sha256 === sha256);
 }
 
 /**
@@ -96,7 +109,7 @@ export function backupFileName(backup: Omit<EtcdBackup, "file">): string {
 
 /** Parses the file name of a stored snapshot. Returns undefined for any other name. */
 export function parseBackupFileName(name: string): Omit<EtcdBackup, "file"> | undefined {
-  const match = /^r([0-9]{1,15})-([0-9]{1,12})-([0-9a-f]{64})[.]db$/.exec(name);
+  const match = /^r([0-9]{1,15})-([0-9]{1,12})-([0-9a-f]{64})[.]db(?:[.]age)?$/.exec(name);
   const [, revision, takenAtSeconds, sha256] = match ?? [];
   if (revision === undefined || takenAtSeconds === undefined || sha256 === undefined) return undefined;
   return { revision: Number(revision), takenAtSeconds: Number(takenAtSeconds), sha256 };

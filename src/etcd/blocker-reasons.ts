@@ -124,7 +124,7 @@ export const etcdReasons = {
   "etcd-majority-suspect": {
     meaning: "A member was replaced because its data differed, and the new member differs from the majority again.",
     cause: "The databases of the majority were changed in the same way, or this node's disk or memory is faulty.",
-    act: "Compare the `variant-*.db` copies that `quorate up` saved. Stop etcd on every member, then run `quorate restore --survivor NODE` with a node whose data is correct.",
+    act: "Compare the `variant-*` copies that `quorate up` saved. Stop etcd on every member, then run `quorate restore --survivor NODE` with a node whose data is correct.",
     avoid: "Do not replace the member again: it may be the only one with correct data.",
   },
   "etcd-quorum-lost": {
@@ -156,8 +156,9 @@ export const etcdReasons = {
     act: "Install the tool that matches the server version on the node, or set `version` under `quorate:etcd`.",
   },
   "etcd-restore-source": {
-    meaning: "The declared restore source was rejected: a node has newer data, or a cluster is still running.",
-    cause: "Another node has newer data, or the outage is over.",
+    meaning:
+      "The declared restore source was rejected: a node has newer data, a cluster is still running, or the source is another cluster's or needs a key.",
+    cause: "Another node has newer data, the outage is over, or the wrong source was named.",
     act: "Use the source that the message suggests, or remove `restore`. To discard the newer data on purpose, accept the printed risk.",
     avoid: "Do not shut down the node with the newer data to bypass this check.",
   },
@@ -178,6 +179,12 @@ export const etcdReasons = {
     act: "Free up space on that disk, or enlarge it. Then run `quorate preview` again.",
     avoid:
       "Do not delete anything in etcd's `member` directory. The files in `member/wal` are etcd's data, not log files.",
+  },
+  "local-disk-full": {
+    meaning:
+      "The machine that runs Quorate has no space for a snapshot that the restore must keep. No node was changed.",
+    cause: "The disk with the stored snapshots, or with `TMPDIR`, is full.",
+    act: "Free up space in the directory that the message names, then run the same command again.",
   },
   "etcd-no-snapshot": {
     meaning: "No healthy voter can store a snapshot. Destructive steps do not run without a snapshot.",

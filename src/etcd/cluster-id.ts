@@ -34,6 +34,21 @@ export function clusterIdOf(founders: readonly MemberId[]): MemberId {
   return idFrom(bytes);
 }
 
+/** `hasClusterId` hashes every subset of the IDs, which takes exponential time. */
+const idsMax = 12;
+
+/**
+ * Checks whether some of the member IDs are those of the cluster's founders. A snapshot still contains these IDs, because etcd keeps the
+ * ID of every member it has had. Returns undefined if there are none, or too many.
+ */
+export function hasClusterId(ids: readonly MemberId[], clusterId: string): boolean | undefined {
+  if (ids.length === 0 || ids.length > idsMax) return undefined;
+  for (let subset = 1; subset < 2 ** ids.length; subset += 1) {
+    if (clusterIdOf(ids.filter((_, index) => (subset >> index) & 1)) === clusterId) return true;
+  }
+  return false;
+}
+
 /** Returns the member list of a cluster that these members bootstrap with this token. */
 export function bootstrapMembers(entries: readonly InitialMember[], token: string): readonly EtcdMember[] {
   return membersOf(entries).map((member) => ({

@@ -1,6 +1,7 @@
 // What reading a restore's snapshot and the members' data has shown. A probe cannot show this: two clusters with the same addresses and
 // token have the same IDs, and the stack's state may be outdated or missing.
 
+import type { CopyIdentity } from "./identity";
 import type { KubeSystem } from "./kube-system";
 
 /**
@@ -24,5 +25,9 @@ export interface MemberComparison {
 export interface SourceComparison {
   /** Absent if the source is a survivor, or a file that is not on this machine. */
   readonly snapshot?: { readonly revision: number; readonly kubeSystem: KubeSystem } | undefined;
+  /** Whose data the snapshot is. */
+  readonly identity?: CopyIdentity | undefined;
+  /** Why an encrypted snapshot could not be opened. */
+  readonly obstacle?: string | undefined;
   readonly members: Readonly<Record<string, MemberComparison>>;
 }

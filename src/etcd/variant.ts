@@ -2,6 +2,7 @@
 // are not backups: any of them may be the wrong version, so they are never offered as the newest data.
 
 import { basename } from "node:path";
+import type { CopyIdentity } from "./identity";
 import { type MemberId, parseHexId } from "./member-id";
 
 export interface EtcdVariant {
@@ -16,9 +17,11 @@ export interface EtcdVariant {
   /** Unix seconds, by the node's clock. */
   readonly takenAtSeconds: number;
   readonly file: string;
+  /** Whose data it is. Absent: unknown. */
+  readonly identity?: CopyIdentity;
 }
 
-/** Returns the file name of a copy. The name contains every other field of `EtcdVariant`. */
+/** Returns the file name of a copy. The name contains every field of `EtcdVariant` but its identity. */
 export function variantFileName(variant: Omit<EtcdVariant, "file">): string {
   const { memberId, side, node, revision, takenAtSeconds, sha256 } = variant;
   return `variant-${memberId}-${side}-${node}-r${revision}-${Math.floor(takenAtSeconds)}-${sha256}.db`;
@@ -26,9 +29,10 @@ export function variantFileName(variant: Omit<EtcdVariant, "file">): string {
 
 /** Parses a copy's metadata from its path. Returns undefined for any other file. */
 export function parseVariantFile(file: string): EtcdVariant | undefined {
-  const match = /^variant-([0-9a-f]+)-(minority|majority)-(.+)-r([0-9]{1,15})-([0-9]{1,12})-([0-9a-f]{64})[.]db$/.exec(
-    basename(file),
-  );
+  const match =
+    /^variant-([0-9a-f]+)-(minority|majority)-(.+)-r([0-9]{1,15})-([0-9]{1,12})-([0-9a-f]{64})[.]db(?:[.]age)?$/.exec(
+      basename(file),
+    );
   const [, id = "", side, node = "", revision, takenAtSeconds, sha256 = ""] = match ?? [];
   const memberId = parseHexId(id);
   if (memberId === undefined || (side !== "minority" && side !== "majority")) return undefined;

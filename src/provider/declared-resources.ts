@@ -4,6 +4,7 @@
 import { z } from "zod";
 import { recordedCasSchema } from "../certificates/observation";
 import { controlPlaneSchema } from "../control-plane/declaration";
+import { generationSchema } from "../etcd/identity";
 import { lastAppliedSchema } from "../nodes/live-change";
 import { boshDeploymentSchema } from "../runs/state/bosh-declaration";
 import { foundationInputsSchema } from "./bosh/foundation";
@@ -93,6 +94,10 @@ export const declaredResources = {
         .array(z.number())
         .optional()
         .describe("Without kube-system: numbers that identify the members' write-ahead logs. One of them must remain."),
+      etcdGenerations: z
+        .array(generationSchema)
+        .optional()
+        .describe("The IDs that the cluster has had, oldest first. They identify its data from before a restore."),
       etcdAcceptedRevision: z
         .number()
         .optional()

@@ -34,6 +34,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "etcdLastKubeSystem",
   "etcdLastCreatedBy",
   "etcdLastMarks",
+  "etcdGenerations",
   "etcdAcceptedRevision",
   "etcdAcceptedCluster",
   "etcdLastRestore",
@@ -129,6 +130,8 @@ export interface ControlPlaneOutputs {
   readonly etcdLastCreatedBy: pulumi.Output<number | undefined>;
   /** Without kube-system: numbers that identify the members' write-ahead logs. One of them must remain. */
   readonly etcdLastMarks: pulumi.Output<readonly number[] | undefined>;
+  /** The IDs that the cluster has had, oldest first. They identify its data from before a restore. */
+  readonly etcdGenerations: pulumi.Output<readonly EtcdGeneration[] | undefined>;
   /** The value of `etcd.acceptRevision` when `etcdLastRevision` was recorded. The setting is ignored while it keeps this value. */
   readonly etcdAcceptedRevision: pulumi.Output<number | undefined>;
   /** The value of `etcd.acceptCluster` when `etcdLastRevision` was recorded. */
@@ -1201,6 +1204,18 @@ export interface NodeStatus {
   readonly services: Readonly<Record<string, string>>;
   /** The state of the etcd member on this node: "voting" when healthy. Set only if etcd is declared. */
   readonly etcd?: string;
+}
+
+/** A cluster from its bootstrap or restore until the next restore. */
+export interface EtcdGeneration {
+  /** etcd's cluster ID, in hex. */
+  readonly clusterId: string;
+  /** It existed at this Unix time. */
+  readonly createdBySeconds?: number;
+  /** True if it is known not to come from a restore. */
+  readonly startedEmpty?: boolean;
+  /** Numbers that identify its members' write-ahead logs. */
+  readonly marks?: readonly number[];
 }
 
 /** A host that replaces another host. */

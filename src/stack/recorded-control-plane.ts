@@ -11,7 +11,8 @@ import type { ResourceState } from "../engine/resource-state";
 import { parseUrn } from "../engine/urn";
 import type { AccessDeclaration } from "../nodes/declaration";
 import { controlPlanePodPath, type PlanSecrets, planSecrets } from "../runs/record/plan-secrets";
-import { declaredNodes, recordedState, storedSnapshotsOf } from "../runs/state/etcd-history";
+import { declaredNodes, recordedState } from "../runs/state/etcd-history";
+import { storedSnapshotsOf } from "../runs/state/local-copies";
 import { withoutPlannedSteps } from "../runs/state/planned-steps-input";
 import { podControlPlane } from "../runs/state/pod-control-plane";
 import { hasSecretAt, maskSecrets, unwrapProperties } from "../runs/state/property-value";
@@ -67,10 +68,7 @@ export function controlPlaneOfResource(state: ResourceState, project: Project): 
     // Treat all environment variables as secret: an older manifest may contain secrets that the current declaration does not.
     secrets: planSecrets(podPath, (path) => hasSecretAt(inputs, path) || /\.env\[\d+\]/.test(path)),
     mask: (text) => maskSecrets(text, inputs),
-    history: () => {
-      const recorded = recordedState(outputs());
-      return { ...recorded, ...storedSnapshotsOf(declared, recorded) };
-    },
+    history: () => ({ ...recordedState(outputs()), ...storedSnapshotsOf(declared) }),
     lastDeclared: () => declaredNodes(outputs()),
   };
 }

@@ -1,74 +1,88 @@
-// Snapshots on the operator's machine are still found after the declared members change. Snapshots of other clusters are ignored.
+// The copies of etcd's data on the operator's machine: how they are listed, encrypted and removed.
 
-import { mkdtempSync, rmSync, truncateSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { existsSync, mkdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { expect } from "chai";
-import { findStoredSnapshots, storedSnapshotsDirectory } from "../../src/backup/snapshot/stored";
+import { newIdentity, recipientOf } from "../../src/backup/repository/age";
+import { writeCopy } from "../../src/backup/snapshot/copies";
+import { releaseCopies, removeExpiredCopies } from "../../src/backup/snapshot/expiry";
+import { checkSnapshotFile } from "../../src/backup/snapshot/file";
+import { type Label, writeLabel } from "../../src/backup/snapshot/label";
+import { storedSnapshotsOf } from "../../src/backup/snapshot/stored";
 import { backupFileName } from "../../src/etcd/assessment";
-import type { EtcdDeclaration } from "../../src/etcd/declaration";
-import type { EtcdMember } from "../../src/etcd/observation";
-import { declare, id, memberOf, membership, nodeNames } from "../etcd/plan/builders";
+import type { Identity } from "../../src/etcd/identity";
+import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
+import { declare, membership, nodeNames } from "../etcd/plan/builders";
+import { keySpaceOf, keyValue } from "../etcd-data/key-spaces";
+import { useDirectory } from "./repository/stored-backups";
 import { writeSnapshotFile } from "./snapshot-file";
 
-function declaring(...nodes: readonly string[]): EtcdDeclaration {
-  const { members } = declare(9);
-  return declare(9, "systemd", { members: Object.fromEntries(nodes.map((node) => [node, members[node]])) });
-}
+const etcd = declare(3);
+const { clusterId, members } = membership(nodeNames(3));
+const own = { clusterId, marks: [7] };
+const cluster: Identity = { uid: undefined, caKeyIds: [], generations: [own], isRecorded: true };
+const nameAt = (revision: number) => backupFileName({ revision, takenAtSeconds: 1, sha256: "a".repeat(64) });
+const dayMs = 86_400_000;
+const nowMs = 100 * dayMs;
 
-describe("findStoredSnapshots", () => {
-  const cluster = membership(nodeNames(3));
-  let home: string;
-  beforeEach(() => {
-    home = mkdtempSync(join(tmpdir(), "quorate-snapshots-"));
-  });
-  afterEach(() => {
-    rmSync(home, { recursive: true });
-  });
+describe("the stored copies", () => {
+  const home = useDirectory();
+  const root = () => join(home(), "snapshots");
 
-  function store(under: EtcdDeclaration, members: readonly EtcdMember[]) {
-    const named = { revision: 1000, takenAtSeconds: 1, sha256: "a".repeat(64) };
-    const file = join(storedSnapshotsDirectory(under, home), backupFileName(named));
-    writeSnapshotFile(file, members);
-    return { ...named, file };
+  function store(name: string, ageDays: number, label?: Label): string {
+    const file = join(root(), name);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, "data");
+    if (label !== undefined) writeLabel(file, label);
+    const time = new Date(nowMs - ageDays * dayMs);
+    utimesSync(file, time, time);
+    return file;
   }
 
-  it("finds a snapshot by the recorded cluster ID after its node has left the declaration", () => {
-    const backup = store(declare(3), cluster.members);
-    for (const etcd of [declaring("cp-1", "cp-2"), declaring("cp-6", "cp-7", "cp-8")])
-      expect(findStoredSnapshots(etcd, cluster.clusterId, home)).to.deep.equal([backup]);
+  it("include those of earlier releases, with the identity that their data shows", () => {
+    const file = join(root(), "0123456789abcdef", nameAt(5));
+    writeSnapshotFile(file, members);
+    const [found] = storedSnapshotsOf({ etcd }, home()).backups;
+    expect(found?.file).to.equal(file);
+    expect(found?.identity?.memberIds).to.have.members(members.map(({ id }) => id));
+    expect(storedSnapshotsOf({ etcd: { ...etcd, storedSnapshots: home() } }, home()).backups).to.deep.equal([]);
   });
 
-  it("finds a snapshot by its members, as unconfirmed, when the recorded ID is missing or different", () => {
-    const backup = store(declare(3), cluster.members);
-    for (const recorded of [undefined, id(77)])
-      expect(findStoredSnapshots(declaring("cp-1", "cp-2"), recorded, home)).to.deep.equal([
-        { ...backup, isUnconfirmed: true },
-      ]);
+  it("are listed without a key, and open only with it", async () => {
+    const [key, otherKey] = [await newIdentity(), await newIdentity()];
+    const recipient = (await recipientOf(key)) ?? "";
+    const [plain, file] = [join(home(), "plain.db"), join(root(), `${nameAt(2)}.age`)];
+    const { sha256 } = writeSnapshot(plain, keySpaceOf([keyValue("secret", "marked-value")]));
+    await writeCopy(plain, file, { identity: own, recipients: [recipient] });
+    expect(readFileSync(file).includes("marked-value")).to.equal(false);
+    expect([statSync(file).mode & 0o777, statSync(root()).mode & 0o777]).to.deep.equal([0o600, 0o700]);
+    expect(storedSnapshotsOf({ etcd }, home()).backups.map(({ identity }) => identity)).to.deep.equal([own]);
+    const open = (...keys: string[]) => checkSnapshotFile(file, join(home(), "opened.db"), keys);
+    for (const keys of [[], [otherKey]]) expect(await open(...keys).catch(({ hint }) => hint)).to.contain(recipient);
+    expect((await open(key)).sha256).to.equal(sha256);
   });
 
-  it("ignores the snapshot of another cluster from which one machine was moved", () => {
-    const other = ["cp-2", "cp-7", "cp-8"];
-    store(declaring(...other), membership(other).members);
-    expect(findStoredSnapshots(declare(3), cluster.clusterId, home)).to.deep.equal([]);
+  it("expire in every form that a release has written, and the operator's files stay", () => {
+    const variant = `variant-1f-minority-cp-1-r5-1-${"a".repeat(64)}.db`;
+    const former = ["before-x/snapshot.db", `before-x/${nameAt(3)}`, variant].map((name) => `0123456789abcdef/${name}`);
+    const expired = [...former, "pks/1f-r20.db", ".quorate-part-1"].map((name) => store(name, 15));
+    expired.push(store(`${nameAt(4)}.age`, 15, { identity: own }));
+    const kept = [store("before-y/snapshot.db", 13), store("snapshot.db", 90), store("before-y/notes.txt", 90)];
+    removeExpiredCopies(root(), nowMs);
+    expect([...expired, `${expired.at(-1)}.json`, ...kept].filter(existsSync)).to.deep.equal(kept);
   });
 
-  it("ignores the snapshot of another BOSH deployment with the same URLs and IDs but other names", () => {
-    store(
-      declare(3),
-      nodeNames(3).map((node) => memberOf(node, { name: `other-${node}` })),
-    );
-    expect(findStoredSnapshots(declaring("cp-1", "cp-2"), cluster.clusterId, home)).to.deep.equal([]);
-  });
-
-  it("ignores a truncated file", () => {
-    truncateSync(store(declare(3), cluster.members).file, 8200);
-    expect(findStoredSnapshots(declaring("cp-1", "cp-2"), cluster.clusterId, home)).to.deep.equal([]);
-  });
-
-  it("searches nowhere else when the directory is declared", () => {
-    store(declare(3), cluster.members);
-    const etcd = { ...declaring("cp-1", "cp-2"), storedSnapshots: join(home, "own") };
-    expect(findStoredSnapshots(etcd, cluster.clusterId, home)).to.deep.equal([]);
+  it("do not expire until their cluster has a quorum again [guard: expire-needed-copy]", () => {
+    const held = store(nameAt(1), 90, { identity: own, heldFor: "night" });
+    const ofTwin = store(nameAt(2), 90, { identity: { clusterId, marks: [8] }, heldFor: "night" });
+    const files = [held, ofTwin, store(`0123456789abcdef/${nameAt(3)}`, 90)];
+    const leftAt = (timeMs: number) => {
+      removeExpiredCopies(root(), timeMs);
+      return files.filter(existsSync);
+    };
+    expect(leftAt(nowMs)).to.deep.equal(files);
+    releaseCopies(root(), etcd, cluster, nowMs);
+    expect(leftAt(nowMs + 13 * dayMs)).to.deep.equal([held, ofTwin]);
+    expect(leftAt(nowMs + 15 * dayMs)).to.deep.equal([ofTwin]);
   });
 });

@@ -67,7 +67,7 @@ describe("a restore from a data directory", () => {
 
   it("refuses data without the stack's kube-system [guard: restore-other-clusters-directory]", async () => {
     writeMember(pathOf("old"), member, {});
-    expect(await open({ otherCluster: false }).catch(String)).to.contain("the UID of kube-system");
+    expect(await open({ otherCluster: false }).catch(String)).to.contain("its kube-system has the UID none");
   });
 
   it("rejects an unknown node, a relative path and a missing directory", async () => {

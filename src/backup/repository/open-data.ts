@@ -60,7 +60,8 @@ export async function openData(request: DataRequest, sources: DataSources): Prom
   const { secrets } = sources;
   if (request.kind === "path") {
     const { path } = request;
-    if (!isDirectory(path)) return openLocal({ kind: "file", path }, [], (into) => checkSnapshotFile(path, into));
+    if (!isDirectory(path))
+      return openLocal({ kind: "file", path }, [], (into) => checkSnapshotFile(path, into, secrets.identities));
     return openBackup(await backupAt(path), secrets, []);
   }
   const places = await sources.places();
@@ -181,8 +182,8 @@ async function openLocal(
     const { path, sha256, warnings: ofFile } = await fetch(copy);
     const snapshot = openSnapshot(path);
     const saveSnapshot = (out: string) => {
-      if (sha256 !== undefined && path !== copy) return { file: path, sha256 };
-      if (sha256 !== undefined && isLinked(copy, out)) return { file: out, sha256 };
+      if (sha256 !== undefined && !path.startsWith(copy)) return { file: path, sha256 };
+      if (sha256 !== undefined && isLinked(path, out)) return { file: out, sha256 };
       return { file: out, sha256: writeSnapshot(out, snapshot, snapshot).sha256 };
     };
     const close = (): void => {

@@ -7,13 +7,13 @@ import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { ChecksumStream, transferBufferBytes } from "../../adapters/checksum-stream";
+import { throwIfFull } from "../../adapters/disk-full";
 import { advice } from "../../core/advice";
 import { CommandConsents } from "../../core/consent";
 import { requireAccepted } from "../../core/consent/require";
 import { dayOf } from "../../core/consent/scope";
 import { inputError } from "../../core/errors";
 import type { BackupFile, BackupRecord } from "../backup";
-import { throwIfFull } from "../snapshot/file";
 import { readSealedRecord } from "./local-backup-store";
 import { decipherFor, encryptionHeaderBytes } from "./stack-passphrase";
 

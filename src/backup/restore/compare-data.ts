@@ -3,10 +3,12 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isDiskFull } from "../../adapters/disk-full";
 import { scratchDirectory } from "../../adapters/private-directory";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { isRecoveryError } from "../../core/errors";
 import type { ObservedView } from "../../etcd/assessment";
+import { hasClusterId } from "../../etcd/cluster-id";
 import type { EtcdDeclaration, EtcdRestore } from "../../etcd/declaration";
 import { clusterHeldBy, revisionHeldBy } from "../../etcd/observation";
 import { hasUsableData } from "../../etcd/plan/restore/held-data";
@@ -15,8 +17,9 @@ import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
 import type { DataRelation, MemberComparison, SourceComparison } from "../../etcd/source-comparison";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
-import { membersOf } from "../snapshot/members";
-import { hasClusterId } from "../snapshot/origin";
+import { decryptCopy, plainPathOf } from "../snapshot/copies";
+import { identityOfFile, readLabel } from "../snapshot/label";
+import { idsOf, membersOf } from "../snapshot/members";
 import { readStoppedMember, saveMemberSnapshot } from "./member-data";
 
 /** Keeps what it has read for one run. */
@@ -27,6 +30,7 @@ export class DataComparison {
   constructor(
     private readonly etcd: EtcdDeclaration,
     private readonly source: EtcdRestore["source"],
+    private readonly readIdentities: () => readonly string[] = () => [],
   ) {}
 
   async compare(views: readonly ObservedView[], nodes: NodeAccess): Promise<SourceComparison> {
@@ -44,21 +48,38 @@ export class DataComparison {
     const holders = views.filter(
       (view) => view.node in etcd.members && hasUsableData(view.etcd) && !isUnread(view.etcd),
     );
+    const { file, obstacle } = source.kind === "snapshot" ? await this.decrypt(source.file) : {};
     // A missing file is either still on a node, or fails its delivery before any data is moved.
-    const snapshot = source.kind === "snapshot" && existsSync(source.file) ? openSnapshot(source.file) : undefined;
+    const snapshot = file === undefined ? undefined : openSnapshot(file);
     try {
       const members: Record<string, MemberComparison> = {};
       for (const view of holders) {
         const [clusterId, revision] = [clusterHeldBy(view.etcd), revisionHeldBy(view.etcd)];
-        const hasSameClusterId = snapshot && clusterId && hasClusterId(membersOf(snapshot), clusterId);
+        const hasSameClusterId = snapshot && clusterId && hasClusterId(idsOf(membersOf(snapshot)), clusterId);
         const isRollBack = source.kind === "snapshot" && source.replacesClusters !== undefined;
         const isOpen = !isRollBack && hasSameClusterId !== false && (revision ?? 0) <= (snapshot?.revision ?? 0);
         members[view.node] = { hasSameClusterId, ...(isOpen && (await this.readOnce(view, nodes, snapshot))) };
       }
       const kubeSystem = kubeSystemOf(snapshot?.get(kubeSystemKey(etcd)));
-      return { snapshot: snapshot && { revision: snapshot.revision, kubeSystem }, members };
+      const labeled = source.kind === "snapshot" ? readLabel(source.file)?.identity : undefined;
+      const identity = file === undefined ? labeled : identityOfFile(file, etcd, labeled);
+      return { snapshot: snapshot && { revision: snapshot.revision, kubeSystem }, identity, obstacle, members };
     } finally {
       snapshot?.close();
+    }
+  }
+
+  /** Returns the file with the plain data, if this machine has it. */
+  private async decrypt(stored: string): Promise<{ readonly file?: string; readonly obstacle?: string }> {
+    if (!existsSync(stored)) return {};
+    const file = plainPathOf(stored);
+    try {
+      if (!existsSync(file)) await decryptCopy(stored, file, this.readIdentities());
+      return { file };
+    } catch (error) {
+      if (!isRecoveryError(error) || error.code !== "input") throw error;
+      const keys = readLabel(stored)?.recipients?.join(" or ");
+      return { obstacle: `${error.message}${keys === undefined ? "" : `; it needs the private key of ${keys}`}` };
     }
   }
 
@@ -96,7 +117,7 @@ export class DataComparison {
       return compare(keys);
     } catch (error) {
       // The planner treats data that was not compared as newer.
-      if (isRecoveryError(error) && error.code !== "invariant") return {};
+      if (isRecoveryError(error) && error.code !== "invariant" && !isDiskFull(error)) return {};
       throw error;
     } finally {
       keys?.close();

@@ -3,6 +3,7 @@
 import { createWriteStream, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { throwIfFull } from "../../adapters/disk-full";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { snapshotError } from "../../etcd/connection";
@@ -19,6 +20,7 @@ export async function saveMemberSnapshot(nodes: NodeAccess, node: string, file: 
   try {
     await pipeline(connection.snapshot(), createWriteStream(file, { mode: 0o600 }));
   } catch (error) {
+    throwIfFull(error, file);
     if (isRecoveryError(error)) throw error;
     throw snapshotError(node, { kind: "failed", failure: "no-answer", message: (error as Error).message });
   } finally {

@@ -6,14 +6,17 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { CopyIdentity } from "../../etcd/identity";
 import type { RestoreFiles } from "../../etcd/restore-files";
 import { apiServerFlag, readArchive } from "../repository/file-archive";
 import { archivedNodes, type BackupSecrets, fetchPart, type NodeBackup } from "../repository/node-backups";
+import { identityOfBackup } from "../snapshot/label";
 
 export interface SourceBackup {
   readonly id: string;
   readonly takenAt: string;
   readonly isLatest: boolean;
+  readonly identity: CopyIdentity;
   /** The nodes whose files the backup has. */
   readonly nodes: readonly string[];
   /** Writes a node's files to `tarFile`, verified and uncompressed. */
@@ -22,7 +25,15 @@ export interface SourceBackup {
 
 export function sourceBackup(backup: NodeBackup, secrets: BackupSecrets, isLatest: boolean): SourceBackup {
   const fetchArchive = (node: string, tarFile: string) => fetchPart(backup, node, secrets, tarFile);
-  return { id: backup.id, takenAt: backup.record.takenAt, isLatest, nodes: archivedNodes(backup), fetchArchive };
+  const { id, record } = backup;
+  return {
+    id,
+    takenAt: record.takenAt,
+    isLatest,
+    identity: identityOfBackup(record),
+    nodes: archivedNodes(backup),
+    fetchArchive,
+  };
 }
 
 /** A node without an archive borrows one from a node with its role. The nodes that are no longer declared come first, one for each. */

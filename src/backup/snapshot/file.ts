@@ -1,17 +1,18 @@
-// Checks a file that the operator names as etcd's data: a snapshot, a gzipped snapshot, or a copy of a member's snap/db.
+// Checks a file that the operator names as etcd's data: a snapshot, which may be gzipped or encrypted with age, or a copy of a member's snap/db.
 
 import { createReadStream, createWriteStream, statSync } from "node:fs";
-import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
+import { throwIfFull } from "../../adapters/disk-full";
 import { advice, quorate } from "../../core/advice";
-import { inputError, RecoveryError, unsupportedError } from "../../core/errors";
+import { inputError, unsupportedError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
 import { openReadable } from "../../etcd-data/file-bytes";
 import { damagedError } from "../../etcd-data/file-errors";
 import { readDatabase } from "../../etcd-data/salvage/database";
 import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
 import { FileValues } from "../../etcd-data/wal/file-values";
+import { decryptCopy } from "./copies";
 
 export interface CheckedFile {
   /** The given file, or its uncompressed copy. */
@@ -33,9 +34,8 @@ const unpack = (command: string) => (file: string) =>
   `unpack it with \`(umask 077; ${command} <${file} >unpacked.db)\`, and pass ./unpacked.db`;
 const extract = (command: string) => (file: string) =>
   `extract it with \`${command} ${file}\`, and pass the snapshot file or the member/snap/db in it`;
-const decrypt = (option: string) => () =>
-  `pass the backup's directory, which contains backup.json, with ${option}; or decrypt the file first`;
 
+const ageMagic = "age-encryption.org/";
 const gzipMagic = "\x1f\x8b";
 const packings: readonly Packing[] = [
   { name: "compressed with xz", magic: "\xfd7zXZ\0", hint: unpack("xz -dc") },
@@ -43,35 +43,36 @@ const packings: readonly Packing[] = [
   { name: "compressed with bzip2", magic: "BZh", hint: unpack("bzip2 -dc") },
   { name: "a zip archive", magic: "PK\x03\x04", hint: extract("unzip") },
   { name: "a tar archive", magic: "ustar", at: 257, hint: extract("tar -xf") },
-  { name: "encrypted with age", magic: "age-encryption.org/", hint: decrypt("--identity") },
-  { name: "encrypted with openssl", magic: "Salted__", hint: decrypt("--passphrase-file") },
+  {
+    name: "encrypted with openssl",
+    magic: "Salted__",
+    hint: () =>
+      "pass the backup's directory, which contains backup.json, with --passphrase-file; or decrypt the file first",
+  },
 ];
 const pageBytes = 4096;
 
-/** A gzipped file is unpacked to `scratchFile`. @throws RecoveryError "input" if the file is damaged, "unsupported" if it is packed. */
-export async function checkSnapshotFile(given: string, scratchFile: string): Promise<CheckedFile> {
-  if (!startOf(given).startsWith(gzipMagic)) return checkUnpacked(given, given);
+/** An encrypted or gzipped file is unpacked to `scratchFile`. @throws RecoveryError "input" if the file is damaged, "unsupported" if it is packed. */
+export async function checkSnapshotFile(
+  given: string,
+  scratchFile: string,
+  identities: readonly string[] = [],
+): Promise<CheckedFile> {
+  if (!startOf(given).startsWith(ageMagic)) return checkPlain(given, given, scratchFile);
+  await decryptCopy(given, scratchFile, identities);
+  return checkPlain(scratchFile, given, `${scratchFile}.unpacked`);
+}
+
+async function checkPlain(path: string, given: string, scratchFile: string): Promise<CheckedFile> {
+  if (!startOf(path).startsWith(gzipMagic)) return checkUnpacked(path, given);
   try {
     const into = createWriteStream(scratchFile, { flags: "wx", mode: 0o600 });
-    await pipeline(createReadStream(given), createGunzip({ chunkSize: 256 * 1024 }), into);
+    await pipeline(createReadStream(path), createGunzip({ chunkSize: 256 * 1024 }), into);
   } catch (error) {
     throwIfFull(error, scratchFile);
     throw damagedError(given, `gzip reports "${(error as Error).message}"`);
   }
   return checkUnpacked(scratchFile, given);
-}
-
-/** Keeps a full temporary directory from being reported as a damaged backup. */
-export function throwIfFull(cause: unknown, path: string): void {
-  if (!["ENOSPC", "EDQUOT", "EFBIG"].includes((cause as NodeJS.ErrnoException).code ?? "")) return;
-  const hint = "set TMPDIR to a directory that can hold a copy of the database";
-  throw new RecoveryError({
-    code: "command-failed",
-    message: `${dirname(path)} is full`,
-    hint,
-    cause,
-    retriable: false,
-  });
 }
 
 function startOf(path: string): string {

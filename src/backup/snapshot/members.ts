@@ -29,3 +29,8 @@ export function membersOf(snapshot: Pick<Snapshot, "members" | "removedMemberIds
   });
   return { members, removedIds: snapshot.removedMemberIds.flatMap((id) => parseHexId(id) ?? []) };
 }
+
+/** Returns the ID of every member that the cluster has had. A salvaged snapshot that lists no members has none. */
+export function idsOf({ members, removedIds }: SnapshotMembers): readonly MemberId[] {
+  return members.length === 0 ? [] : [...members.map(({ id }) => id), ...removedIds];
+}

@@ -1,27 +1,18 @@
-// Decides whether a snapshot belongs to the declared cluster. This is needed if the declared members changed after the snapshot was stored.
+// Compares the members in a snapshot with the declared ones. This finds other machines; etcd/identity.ts says whose data it is.
 
 import { majorityOf } from "../../core/majority";
-import { clusterIdOf } from "../../etcd/cluster-id";
+import { hasClusterId } from "../../etcd/cluster-id";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { MemberId } from "../../etcd/member-id";
 import { isListedAt } from "../../etcd/settings";
-import { readSnapshotMembers, type SnapshotMembers } from "./members";
+import { idsOf, readSnapshotMembers, type SnapshotMembers } from "./members";
 
-/**
- * - recorded: the snapshot has the cluster ID that is recorded for the declared cluster.
- * - earlier: the snapshot lists the same members. It may be from before a restore, which changes the cluster ID.
- * - foreign: the snapshot is from another cluster.
- */
-export type SnapshotOrigin = "recorded" | "earlier" | "foreign";
-
-/** The maximum number of member IDs that `hasClusterId` accepts. It hashes every subset of them, which takes exponential time. */
-const idsMax = 12;
-
-export function originOf(
+/** Checks whether the snapshot lists most of the declared members, or the founders of the recorded cluster. */
+export function listsDeclaredMembers(
   snapshot: SnapshotMembers,
   etcd: EtcdDeclaration,
   recorded: MemberId | undefined,
-): SnapshotOrigin {
+): boolean {
   const declared = Object.values({ ...etcd.members, ...etcd.retired });
   // Different BOSH deployments use the same peer URLs, so the member name must match as well.
   const listed = declared.filter((member) =>
@@ -33,29 +24,16 @@ export function originOf(
       snapshot.members.some(({ name, peerUrls }) => name !== "" && isListedAt(peerUrls, member)),
   );
   const mayShareId = listed.length === 0 && isRenamed;
-  if (recorded !== undefined && !mayShareId && hasClusterId(snapshot, recorded)) return "recorded";
+  if (recorded !== undefined && !mayShareId && hasClusterId(idsOf(snapshot), recorded)) return true;
   // One matching member is not enough, because a machine may have moved from one cluster to another.
   const isMostOfEither = listed.length >= majorityOf(declared.length) || listed.length === snapshot.members.length;
-  return listed.length > 0 && isMostOfEither && !isRenamed ? "earlier" : "foreign";
+  return listed.length > 0 && isMostOfEither && !isRenamed;
 }
 
-/**
- * Checks whether some subset of the member IDs hashes to `clusterId`. A cluster ID is the hash of the founding members' IDs. A snapshot
- * still contains those IDs, because etcd keeps the ID of every member it has had. Returns undefined if it has none, or too many.
- */
-export function hasClusterId({ members, removedIds }: SnapshotMembers, clusterId: MemberId): boolean | undefined {
-  const ids = [...members.map(({ id }) => id), ...removedIds];
-  if (members.length === 0 || ids.length > idsMax) return undefined;
-  for (let subset = 1; subset < 2 ** ids.length; subset += 1) {
-    if (clusterIdOf(ids.filter((_, index) => (subset >> index) & 1)) === clusterId) return true;
-  }
-  return false;
-}
-
-/** Describes each member of a snapshot that may be from another cluster. Empty for a snapshot of this cluster. */
+/** Describes each member of a snapshot that has other members than the declared ones. Empty otherwise. */
 export function foreignMembers(file: string, etcd: EtcdDeclaration, clusterId?: MemberId): readonly string[] {
   const found = readSnapshotMembers(file);
-  if (found === undefined || originOf(found, etcd, clusterId) !== "foreign") return [];
+  if (found === undefined || listsDeclaredMembers(found, etcd, clusterId)) return [];
   // A salvaged snapshot may list no members, and is then accepted.
   return found.members.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`);
 }

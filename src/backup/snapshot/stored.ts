@@ -1,87 +1,86 @@
-// Manages the etcd snapshots on the operator's machine. Each cluster has a directory. A snapshot's metadata is encoded in its file name.
+// Lists the copies of etcd's data on the operator's machine. All clusters share one directory: the planner picks its cluster's copies
+// by their identity.
 
-import { createHash } from "node:crypto";
-import { mkdirSync, readdirSync, renameSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { existsSync, readdirSync, statfsSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { scratchParent } from "../../adapters/private-directory";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { StoredSnapshots } from "../../control-plane/plan/history";
+import { knownFields } from "../../core/known-fields";
 import { localStateDirectory } from "../../core/state-directory";
 import { type EtcdBackup, parseBackupFileName } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
-import type { MemberId } from "../../etcd/member-id";
-import { type EtcdVariant, parseVariantFile } from "../../etcd/variant";
-import { readSnapshotMembers } from "./members";
-import { originOf } from "./origin";
+import type { CopyPlace } from "../../etcd/local-copy";
+import { parseVariantFile } from "../../etcd/variant";
+import { identityOfFile, readLabel } from "./label";
 
-/**
- * Returns the directory for a cluster's snapshots. The default is under `${XDG_STATE_HOME:-~/.local/state}/quorate/snapshots`
- * and is named by a hash of the members' peer URLs, so that two clusters never share a directory.
- */
-export function storedSnapshotsDirectory(etcd: EtcdDeclaration, state: string = localStateDirectory()): string {
-  const declared = declaredDirectory(etcd);
-  if (declared !== undefined) return declared;
-  const urls = Object.values(etcd.members).map((member) => member.peerUrl);
-  const cluster = createHash("sha256").update(urls.sort().join(" ")).digest("hex").slice(0, 16);
-  return join(state, "snapshots", cluster);
+/** Returns the directory for new copies. The default is `${XDG_STATE_HOME:-~/.local/state}/quorate/snapshots`. */
+export function storedSnapshotsDirectory(etcd: EtcdDeclaration | undefined, state = localStateDirectory()): string {
+  return etcd?.storedSnapshots ?? etcd?.keptSnapshots ?? join(state, "snapshots");
 }
 
-function declaredDirectory({ storedSnapshots, keptSnapshots }: EtcdDeclaration): string | undefined {
-  return storedSnapshots ?? keptSnapshots;
+/** Returns the public keys that copies are encrypted to, if any. */
+export function recipientsOf({ backupPolicy }: Pick<ControlPlaneDeclaration, "backupPolicy">) {
+  return backupPolicy?.recipients.length ? backupPolicy.recipients : undefined;
 }
 
-/**
- * Returns the cluster's snapshots, newest first. The name of the default directory changes when the declared members change, so the
- * other default directories are searched too. A snapshot in those directories is matched to the cluster by its member list.
- */
-export function findStoredSnapshots(
-  etcd: EtcdDeclaration,
-  recorded: MemberId | undefined,
-  state: string = localStateDirectory(),
-): readonly EtcdBackup[] {
-  const current = storedSnapshotsDirectory(etcd, state);
-  const root = join(state, "snapshots");
-  const names =
-    declaredDirectory(etcd) === undefined ? fileNames(root).filter((name) => /^[0-9a-f]{16}$/.test(name)) : [];
-  const others = names.map((name) => join(root, name)).filter((directory) => directory !== current);
-  const earlier = others.flatMap(listStoredSnapshots).flatMap((backup): readonly EtcdBackup[] => {
-    const members = readSnapshotMembers(backup.file);
-    const origin = members === undefined ? "foreign" : originOf(members, etcd, recorded);
-    if (origin === "foreign") return [];
-    return [origin === "recorded" ? backup : { ...backup, isUnconfirmed: true }];
-  });
-  return [...listStoredSnapshots(current), ...earlier].sort(
-    (a, b) => b.takenAtSeconds - a.takenAtSeconds || b.revision - a.revision,
+/** Lists the copies of every cluster. Snapshots are sorted newest first. */
+export function storedSnapshotsOf(
+  controlPlane: Pick<ControlPlaneDeclaration, "etcd" | "backupPolicy">,
+  state = localStateDirectory(),
+): StoredSnapshots {
+  const { etcd } = controlPlane;
+  if (etcd === undefined) return { backups: [] };
+  const directory = storedSnapshotsDirectory(etcd, state);
+  // Up to release 0.4.0, each set of peer URLs had a directory.
+  const former = fileNames(directory).filter((name) => /^[0-9a-f]{16}$/.test(name));
+  const isDefault = directory === storedSnapshotsDirectory(undefined, state);
+  const files = ["", ...(isDefault ? former : [])].flatMap((parent) =>
+    fileNames(join(directory, parent)).map((name) => ({ name, file: join(directory, parent, name) })),
   );
-}
-
-/** Lists the snapshots in a directory. A missing directory has none. */
-function listStoredSnapshots(directory: string): readonly EtcdBackup[] {
-  return fileNames(directory).flatMap((name): readonly EtcdBackup[] => {
-    const metadata = parseBackupFileName(name);
-    return metadata === undefined ? [] : [{ ...metadata, file: join(directory, name) }];
+  const backups = files.flatMap(({ name, file }): readonly EtcdBackup[] => {
+    const named = parseBackupFileName(name);
+    if (named === undefined) return [];
+    const label = readLabel(file);
+    const isReleased = label !== undefined && label.heldFor === undefined;
+    return [
+      { ...named, file, identity: label?.identity ?? identityOfFile(file, etcd), ...(isReleased && { isReleased }) },
+    ];
   });
+  const variants = files
+    .flatMap(({ file }) => parseVariantFile(file) ?? [])
+    .map((variant) => ({ ...variant, ...knownFields({ identity: readLabel(variant.file)?.identity }) }));
+  const recipients = recipientsOf(controlPlane);
+  return {
+    backups: backups.sort((a, b) => b.takenAtSeconds - a.takenAtSeconds || b.revision - a.revision),
+    variants,
+    directory,
+    recipients,
+    // A snapshot is encrypted after it has been downloaded and checked.
+    disks: disksOf(recipients === undefined ? [directory] : [directory, scratchParent()]),
+  };
 }
 
-/** Lists the stored copies of diverged data in a directory. */
-export function listStoredVariants(directory: string): readonly EtcdVariant[] {
-  return fileNames(directory).flatMap((name) => parseVariantFile(join(directory, name)) ?? []);
+function disksOf(directories: readonly string[]): CopyPlace["disks"] {
+  const disks = directories.flatMap((directory) => {
+    let existing = resolve(directory);
+    while (!existsSync(existing)) existing = dirname(existing);
+    const { blocks, bavail, bsize } = statfsSync(existing);
+    // Some network file systems report no sizes.
+    return blocks === 0 ? [] : [{ directory, device: statSync(existing).dev, freeBytes: bavail * bsize }];
+  });
+  return disks.map(({ device, ...disk }) => ({
+    ...disk,
+    copies: disks.filter((other) => other.device === device).length,
+  }));
 }
 
-/**
- * Moves snapshots into a subdirectory and keeps the files. Quorate normally expects the cluster to have reached the revision of each
- * stored snapshot. The moved snapshots no longer count in that check.
- */
-export function retireStoredSnapshots(backups: readonly EtcdBackup[], restoreName: string): void {
-  for (const { file } of backups) {
-    const retired = join(dirname(file), `before-${restoreName}`);
-    mkdirSync(retired, { recursive: true, mode: 0o700 });
-    renameSync(file, join(retired, basename(file)));
-  }
-}
-
-function fileNames(directory: string): readonly string[] {
+/** A missing directory has no files. */
+export function fileNames(directory: string): readonly string[] {
   try {
     return readdirSync(directory);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+    if (["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")) return [];
     throw error;
   }
 }

@@ -13,7 +13,7 @@ import { compareCas, ownBackups } from "../plan/ownership";
 import type { ArchivedFiles } from "../repository/file-archive";
 import type { NamedRecord } from "../repository/named-backup";
 import { membersOf, type SnapshotMembers } from "../snapshot/members";
-import { originOf } from "../snapshot/origin";
+import { listsDeclaredMembers } from "../snapshot/origin";
 
 export interface DeclaredCluster {
   readonly etcd: EtcdDeclaration;
@@ -86,7 +86,7 @@ function memberFindings(
   { etcd, recordedId, records }: DeclaredCluster,
   opened?: SnapshotMembers,
 ): readonly Finding[] {
-  const isDeclared = (members: SnapshotMembers) => originOf(members, etcd, recordedId) !== "foreign";
+  const isDeclared = (members: SnapshotMembers) => listsDeclaredMembers(members, etcd, recordedId);
   const foreign = (evidence: string) =>
     fault("backup-other-cluster", record.id, `the backup may be from another cluster: ${evidence}`, {
       nextStep: advice`give each control plane its own store in ${bareKey("backupPolicy")}, then run ${quorate("backup", "create")}; if this cluster has moved to other machines, ${quorate("restore", "--other-cluster")} accepts the backup`,

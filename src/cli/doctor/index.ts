@@ -1,7 +1,7 @@
 // `quorate doctor`: diagnoses problems on live nodes. It needs no stack and no state.
 
 import { writeFileSync } from "node:fs";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import type { Command } from "commander";
 import { stringify } from "yaml";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
@@ -15,12 +15,14 @@ import { chooseNextStep } from "../../core/next-step";
 import { printable } from "../../core/printable";
 import { quoteWord } from "../../core/quote";
 import { toTypeScript } from "../../core/settings-text";
+import { localStateDirectory } from "../../core/state-directory";
 import { findUnsupportedNodes, withUnsupportedNodes } from "../../nodes/distribution";
 import type { NodeObservation } from "../../nodes/observation";
 import { hasHandWrittenProgram } from "../../project/hand-written";
 import { oldestBackup } from "../../reports/run-record";
 import type { RunResult } from "../../reports/run-result";
 import { renderAnswer } from "../../reports/text/result-text";
+import { exitCodes } from "../../reports/text/verdict";
 import { examineClusters } from "../../runs/doctor/clusters";
 import type { NamedDeployment } from "../../runs/doctor/deployment";
 import type { RestoreOffer } from "../../runs/doctor/restore-offers";
@@ -101,6 +103,12 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
       : undefined,
   );
   writeOutputFiles(context, options, result, observations);
+  // Without a project, no `up` follows a restore. During an outage, even an expired copy may be the last one.
+  if (result.exitCode === exitCodes.asWanted) {
+    const { removeExpiredCopies } =
+      require("../../backup/snapshot/expiry") as typeof import("../../backup/snapshot/expiry");
+    removeExpiredCopies(join(localStateDirectory(context.env), "snapshots"), Date.now());
+  }
   const program = commandName(context.env);
   const { restoreNote = "" } = examined;
   if (options.json === true) {

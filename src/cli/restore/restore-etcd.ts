@@ -1,5 +1,7 @@
 // The second half of `quorate restore`: previews and applies the restore with the engine, as `up` does, and checks that it took place.
 
+import { resolve } from "node:path";
+import { releaseCopy } from "../../backup/snapshot/expiry";
 import { joinAdvice } from "../../core/advice";
 import { countText } from "../../core/count";
 import { blockedError } from "../../core/errors";
@@ -7,10 +9,17 @@ import { nextStepLine } from "../../core/finding-text";
 import { quoteWord } from "../../core/quote";
 import { idsRestoredUnder } from "../../etcd/cluster-id";
 import type { EtcdRestore } from "../../etcd/declaration";
+import { describeProtection } from "../../etcd/local-copy";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import type { FileComparison } from "../../runs/restore/files";
-import { keepLastWrites, keepReplacedData, requireCopy } from "../../runs/restore/replaced-data";
+import {
+  keepLastWrites,
+  keepReplacedData,
+  placeReplacedData,
+  type ReplacedData,
+  requireCopy,
+} from "../../runs/restore/replaced-data";
 import { stackEngine } from "../../stack/choose-engine";
 import { forgetPendingRestore } from "../../stack/pending-restore";
 import { recordedControlPlane } from "../../stack/recorded-control-plane";
@@ -26,26 +35,31 @@ export async function restoreEtcd(
   currentFile: string | undefined,
 ): Promise<RunResult> {
   const { print } = session;
+  const place = await placeReplacedData(session, restore);
+  const protection = describeProtection(place.recipients);
+  if (currentFile !== undefined) print(`The current data will be saved in ${place.file}; ${protection}.`, "");
   return runPlan(session, { restore }, async (update, signal, shown) => {
     // A consent by ID may have come from the prompt, so only the preview shows that this is a rollback.
     if (restore.source.kind === "snapshot" && isRollBackById(shown)) requireCopy(session, currentFile);
-    let replacedData = keepReplacedData(session, restore, currentFile);
-    if (replacedData !== undefined) print(`The data from before the restore is saved in ${replacedData}`);
+    let isKept = await keepReplacedData(session, restore, place, currentFile);
+    if (isKept) print(`The data from before the restore is saved in ${place.file}`);
     const result = await update();
     const isRestored = await isRecorded(session, restore);
     if (isRestored) forgetPendingRestore(session.stack);
-    if (isRestored && (replacedData !== undefined || isResumed) && restore.source.kind === "snapshot") {
-      const kept = signal.aborted ? undefined : await keepLastWrites(session, restore, replacedData);
-      replacedData = kept?.file ?? replacedData;
-      if (replacedData !== undefined && kept?.isComplete !== true)
-        print(`warning: ${replacedData} may lack the last writes before the restore; they are in the nodes' archives`);
+    if (isRestored && (isKept || isResumed) && restore.source.kind === "snapshot") {
+      const kept = signal.aborted ? undefined : await keepLastWrites(session, restore, place);
+      isKept ||= kept?.isKept === true;
+      if (isKept && kept?.isComplete !== true)
+        print(`warning: ${place.file} may lack the last writes before the restore; they are in the nodes' archives`);
+      if (isKept) releaseCopy(place.file, Date.now());
     }
+    const replacedData = isKept ? place : undefined;
     print(
       ...(!isRestored && signal.aborted
         ? [cancelledLine(session)]
         : closingLines(session, isRestored, result, replacedData)),
     );
-    const details = { isRestored, replacedData };
+    const details = { isRestored, replacedData: replacedData?.file };
     if (isRestored || result.exitCode !== exitCodes.asWanted) return { ...result, details };
     return { ...result, details, verdict: keptOwnData, exitCode: exitCodes.blocked };
   });
@@ -195,7 +209,7 @@ function closingLines(
   { context, stack, site, retry, options }: CommandSession,
   isRestored: boolean,
   { exitCode, blockers }: RunResult,
-  replacedData: string | undefined,
+  replacedData: ReplacedData | undefined,
 ): readonly string[] {
   const isHealthy = exitCode === exitCodes.asWanted;
   // Its own advice is to look first.
@@ -204,9 +218,19 @@ function closingLines(
   const command = (words: string): string => `${commandName(context.env)} ${words} ${target}`;
   const cwd = options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`;
   const target = options.derived?.nodeOptions ?? `--stack ${stack.name}${cwd}`;
-  const undo =
-    replacedData && `${commandName(context.env)} restore --roll-back --snapshot ${quoteWord(replacedData)} ${target}`;
-  const lines = ["etcd was restored.", ...(undo ? [`to return to the data from before the restore: ${undo}`] : [])];
+  const lines = ["etcd was restored."];
+  if (replacedData !== undefined) {
+    const { file, recipients, hasKey } = replacedData;
+    const given = hasKey ? context.env.QUORATE_AGE_IDENTITY_FILE : undefined;
+    const key =
+      recipients === undefined
+        ? ""
+        : ` --identity ${given ? quoteWord(resolve(context.cwd, options.cwd ?? ".", given)) : "KEY_FILE"}`;
+    lines.push(
+      `to return to the data from before the restore: ${command(`restore --roll-back --snapshot ${quoteWord(file)}${key}`)}`,
+      `that file stays on this machine; ${describeProtection(recipients)}`,
+    );
+  }
   if (!isHealthy) {
     const rest = command(options.derived === undefined ? "up" : "restore --finish");
     return [...lines, nextStepLine(`fix the error above, then finish the repair with \`${rest}\``)];

@@ -3,6 +3,7 @@
 
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
+import { throwIfFull } from "../../adapters/disk-full";
 import { scratchDirectory } from "../../adapters/private-directory";
 import { withRetiredNodes } from "../../control-plane/change-members";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
@@ -125,6 +126,8 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
       print("Going back: the members still have their data, so what the restore has stopped is started again", "");
     result = await (opened === undefined ? restartOldCluster(agreed) : restoreFrom(agreed, opened));
   } catch (error) {
+    // Only the writes to the scratch directory do not name their file.
+    if (error instanceof Error && !("path" in error)) throwIfFull(error, directory.path);
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;
     const blocker = blockerOf(error, { location: typedLocation(context, options) });
     if (blocker === undefined) withFittingHint(context, error);

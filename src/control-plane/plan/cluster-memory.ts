@@ -6,6 +6,7 @@ import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { recordOf, voterUrlsOf } from "../../etcd/plan/assess/cluster-identity";
 import { originToRecord, withDeclaredIdentity } from "../../etcd/plan/assess/emptied";
+import { generationsToRecord } from "../../etcd/plan/assess/own-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
@@ -18,6 +19,8 @@ import type { DeclaredPart } from "./holds/facts";
 import { adoptAccepted } from "./propose/adoption";
 import { withoutRetired } from "./propose/retirement";
 import type { RestoreInput } from "./restore/request";
+
+type RecordedIdentity = Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks" | "generations">;
 
 interface MemoryOptions {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -69,17 +72,17 @@ export class ClusterMemory {
   }
 
   /** Returns the UID or the creation time to record after a refresh, if the state has a cluster without one. */
-  adoptIdentity(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
-    const { lastRevision, lastKubeSystem, lastCreatedBySeconds } = this.options.recorded;
-    const isComplete = lastKubeSystem !== undefined && lastCreatedBySeconds !== undefined;
+  adoptIdentity(plan: Plan): RecordedIdentity {
+    const { lastRevision, lastKubeSystem, lastCreatedBySeconds, generations } = this.options.recorded;
+    const isComplete = lastKubeSystem !== undefined && lastCreatedBySeconds !== undefined && generations !== undefined;
     const isDoubtful = plan.drifts.length + plan.blockers.length > 0 || this.known.isAdopted === true;
     if (lastRevision === undefined || isComplete || isDoubtful) return {};
     return this.identityOf(plan);
   }
 
-  private identityOf(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
-    const { lastKubeSystem, lastCreatedBySeconds, lastMarks } = this.settleEtcd(plan);
-    return knownFields({ lastKubeSystem, lastCreatedBySeconds, lastMarks });
+  private identityOf(plan: Plan): RecordedIdentity {
+    const { lastKubeSystem, lastCreatedBySeconds, lastMarks, generations } = this.settleEtcd(plan);
+    return knownFields({ lastKubeSystem, lastCreatedBySeconds, lastMarks, generations });
   }
 
   /** A resource for one pod or service records none, because it has no input that could accept a new CA. */
@@ -96,7 +99,11 @@ export class ClusterMemory {
     if (etcd === undefined || quorum === undefined) return this.known;
     const known = withDeclaredIdentity(etcd, this.known);
     const origin = originToRecord(observedViews(this.lastObservations.map(viewOf)), quorum, known);
-    return { ...recordOf(etcd, quorum, known.lastKubeSystem), ...origin };
+    return {
+      ...recordOf(etcd, quorum, known.lastKubeSystem),
+      ...origin,
+      generations: generationsToRecord(known, quorum),
+    };
   }
 
   /**

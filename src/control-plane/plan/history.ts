@@ -1,8 +1,9 @@
 // Types for the planner's input from earlier runs: the stack's state and the snapshots on the operator's machine.
 
-import type { KeyMaterial, RecordedCas } from "../../certificates/observation";
+import type { KeyMaterial } from "../../certificates/observation";
 import type { AcceptedRisk } from "../../core/consent/risk";
 import type { EtcdHistory } from "../../etcd/assessment";
+import type { CopyPlace } from "../../etcd/local-copy";
 import type { LastApplied } from "../../nodes/live-change";
 import type { BackupFiles } from "../backup-files";
 
@@ -20,13 +21,12 @@ export interface BackupKeys {
   readonly needs?: "identity" | "passphrase";
 }
 
-/** The cluster's snapshots on the operator's machine. */
-export type StoredSnapshots = Pick<EtcdHistory, "backups" | "variants" | "directory">;
+/** The copies of etcd's data on the operator's machine. */
+export type StoredSnapshots = Pick<EtcdHistory, "backups" | "variants" | keyof CopyPlace>;
 
 /** What the last `up` recorded in the stack's state. */
 export type RecordedState = Omit<EtcdHistory, keyof StoredSnapshots> & {
   readonly lastApplied?: LastApplied;
-  readonly lastAuthorities?: RecordedCas;
   /** The changes of identity that this run has accepted. They are not stored. */
   readonly adoptions?: readonly AcceptedRisk[];
 };

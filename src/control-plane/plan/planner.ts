@@ -240,7 +240,11 @@ export function checkRecoveryOnce(input: PlannerInput): RecoveryCheck {
 }
 
 function plannerOf({ observations: _observations, history, ...scope }: PlannerInput): Planner {
-  const { backups, variants, directory, ...recorded } = history;
-  const listSnapshots = (): StoredSnapshots => ({ backups, variants, ...knownFields({ directory }) });
+  const { backups, variants, directory, recipients, disks, ...recorded } = history;
+  const listSnapshots = (): StoredSnapshots => ({
+    backups,
+    variants,
+    ...knownFields({ directory, recipients, disks }),
+  });
   return new Planner({ ...scope, recorded, listSnapshots });
 }

@@ -14,7 +14,7 @@ export interface RestoreRiskFacts {
   "repeat-restore": { readonly name: string };
   "member-gone": { readonly peerUrl: string };
   "other-members": { readonly source: string; readonly declared: readonly string[] };
-  "foreign-source": { readonly source: string; readonly recorded: string };
+  "foreign-source": { readonly source: string };
   "unsealed-backup": { readonly source: string };
   "drop-settings": { readonly source: string; readonly settings: readonly string[] };
   "replace-files": { readonly source: string };

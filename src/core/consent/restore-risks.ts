@@ -64,8 +64,8 @@ export const restoreRows: { readonly [Kind in keyof RestoreRiskFacts]: Row<Kind>
     aliases: [otherCluster, alias("otherCluster", "in a RecoveryInventory", (given) => given.otherCluster)],
   },
   "foreign-source": {
-    meaning: "A data directory, or a backup for `--files-only`, has another kube-system namespace than the stack.",
-    facts: "the source and the recorded UID",
+    meaning: "The source of a restore has another cluster's identity, even if it has the same members.",
+    facts: "the identity of the source's cluster",
     outage: ofData,
     aliases: [otherCluster],
   },

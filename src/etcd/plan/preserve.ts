@@ -105,8 +105,11 @@ function save(
   return act([saveSnapshot(planning, source.node, snapshotFileName(planning.quorum), reason)]);
 }
 
-function isFresh({ input }: QuorumPlanning, snapshot: EtcdSnapshot, nowSeconds: number): boolean {
+function isFresh({ input, quorum }: QuorumPlanning, snapshot: EtcdSnapshot, nowSeconds: number): boolean {
   const ageSeconds = nowSeconds - snapshot.takenAtSeconds;
+  const { createdAtSeconds = 0 } = quorum;
+  // An earlier cluster on these nodes may have had the same ID.
+  if (snapshot.takenAtSeconds < createdAtSeconds && createdAtSeconds <= nowSeconds) return false;
   // A timestamp in the future means that the clock was wrong.
   return snapshot.isVerified && ageSeconds >= -60 && ageSeconds <= input.etcd.snapshotMaxAgeMinutes * 60;
 }

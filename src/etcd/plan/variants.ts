@@ -7,13 +7,15 @@ import { reportsInconsistency } from "../../nodes/etcd/log";
 import { type AssessedMember, observedViews } from "../assessment";
 import { isListedForReplacement } from "../declaration";
 import type { EtcdBlocker } from "../etcd-plan";
+import { copyPath } from "../local-copy";
 import { isSameId, type MemberId } from "../member-id";
 import { answered } from "../observation";
 import { etcdOf, healthyVoters, type QuorumPlanning } from "../planning";
 import type { EtcdStep } from "../steps";
 import { collectSnapshot } from "../steps/collect-snapshot";
-import { saveSnapshot } from "../steps/save-snapshot";
+import { beforeDownload, saveSnapshot } from "../steps/save-snapshot";
 import { type EtcdVariant, variantFileName } from "../variant";
+import { identityOn } from "./assess/own-identity";
 import { snapshotObstacle, snapshotSource } from "./disk-space";
 import { replacementConsent } from "./members/blockers";
 import { act, nothing, type PlanPart, refuse } from "./plan-part";
@@ -77,7 +79,7 @@ function suspectMajority(planning: QuorumPlanning, node: string): EtcdBlocker {
     reason: "etcd-majority-suspect",
     where: node,
     message: `the member on ${node} was rebuilt and differs from the majority again, so the majority's data may be corrupt; the member is not replaced a second time`,
-    nextStep: advice`compare the copies ${planning.input.history.directory ?? "."}/variant-*.db, stop etcd on every member, then run ${quorate("restore", "--survivor", "NODE")} with a node whose data is correct`,
+    nextStep: advice`compare the copies ${copyPath(planning.input.history, "variant-*.db")}, stop etcd on every member, then run ${quorate("restore", "--survivor", "NODE")} with a node whose data is correct`,
     nextActions: [{ kind: "choose-survivor" }],
   };
 }
@@ -156,20 +158,23 @@ function savedOn(planning: QuorumPlanning, node: string, id: MemberId) {
 }
 
 function copyFrom(planning: QuorumPlanning, node: string, id: MemberId, reason: string, isOfFiles = false) {
-  const directory = planning.input.history.directory ?? ".";
+  const { history, views } = planning.input;
+  const label = { identity: identityOn(views, node) };
   const isOwn = planning.assessment.members.some((member) => member.node === node && isSameId(member.entry?.id, id));
   const side = isOwn ? "minority" : "majority";
   const saved = savedOn(planning, node, id);
   if (saved === undefined) {
     const save = saveSnapshot(planning, node, nodeFileName(id), reason, isOfFiles);
     // The checksum and revision are known only after the snapshot is saved. Until the next plan, the download step has placeholders.
-    const forecast = { path: save.path, sha256: "", localFile: `${directory}/variant-${id}-${side}-${node}-*.db` };
-    return [
-      { ...save, downloadDirectory: directory },
-      collectSnapshot(planning, node, { ...forecast, isVariant: true }, reason),
-    ];
+    const forecast = {
+      path: save.path,
+      sha256: "",
+      localFile: copyPath(history, `variant-${id}-${side}-${node}-*.db`),
+      label,
+    };
+    return [beforeDownload(planning, save), collectSnapshot(planning, node, { ...forecast, isVariant: true }, reason)];
   }
   const { path, sha256, revision = 0, takenAtSeconds } = saved;
-  const localFile = `${directory}/${variantFileName({ memberId: id, side, node, sha256, revision, takenAtSeconds })}`;
-  return [collectSnapshot(planning, node, { path, sha256, localFile, isVariant: true }, reason)];
+  const localFile = copyPath(history, variantFileName({ memberId: id, side, node, sha256, revision, takenAtSeconds }));
+  return [collectSnapshot(planning, node, { path, sha256, localFile, label, isVariant: true }, reason)];
 }

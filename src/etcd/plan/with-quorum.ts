@@ -4,6 +4,7 @@
 import { advice, quorate } from "../../core/advice";
 import type { AssessedMember } from "../assessment";
 import type { EtcdBlocker } from "../etcd-plan";
+import { copyPath } from "../local-copy";
 import { isSameId } from "../member-id";
 import { addedMember, initialCluster, type Listed, peerUrlsOf } from "../membership";
 import {
@@ -225,7 +226,7 @@ function noMajority(planning: Planning): EtcdBlocker | undefined {
     "etcd-corrupt-no-majority",
     firstNode(planning),
     `${planning.assessment.clusterState.summary}: replacing any member could destroy the only correct data`,
-    advice`run ${quorate("up")} to copy each member's data to ${planning.input.history.directory ?? "."}/variant-*.db; find the correct copy, stop etcd on every member, then run ${quorate("restore", "--snapshot", "FILE")} with that file`,
+    advice`run ${quorate("up")} to copy each member's data to ${copyPath(planning.input.history, "variant-*.db")}; find the correct copy, stop etcd on every member, then run ${quorate("restore", "--snapshot", "FILE")} with that file`,
   );
 }
 

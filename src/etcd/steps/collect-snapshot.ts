@@ -1,9 +1,12 @@
 // Copies a snapshot from the node to the operator's machine. The copy is kept only if its checksum matches.
 
 import { disturbsNothing } from "../../core/disturbance";
+import { knownFields } from "../../core/known-fields";
+import { type CopyLabel, describeProtection } from "../local-copy";
 import type { Planning } from "../planning";
 import { parseVariantFile } from "../variant";
 import { happened, refused, worldNode } from "../world/etcd-world";
+import { kubeSystemUidOf } from "../world/kube-system";
 import { type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 
 interface CollectedSnapshot {
@@ -16,6 +19,10 @@ interface CollectedSnapshot {
   readonly sha256: string;
   /** True if the members have different data, and this snapshot is one of the differing versions. */
   readonly isVariant?: true;
+  /** Set if the copy stays on the operator's machine. */
+  readonly label?: CopyLabel;
+  /** The age public keys that such a copy is encrypted to. */
+  readonly recipients?: readonly string[];
 }
 
 const variantExplanation =
@@ -26,7 +33,8 @@ export const snapshotMismatchMessage =
   "the received file does not match the verified snapshot: the file has changed, or the node's login shell prints extra output";
 
 export function collectSnapshot(planning: Planning, node: string, snapshot: CollectedSnapshot, reason: string) {
-  return { ...stepOn("etcdCollectSnapshot", planning, node, snapshot.path, reason), ...snapshot };
+  const kept: CollectedSnapshot = { ...snapshot, ...knownFields({ recipients: planning.input.history.recipients }) };
+  return { ...stepOn("etcdCollectSnapshot", planning, node, snapshot.path, reason), ...kept };
 }
 
 export type EtcdCollectSnapshotStep = ReturnType<typeof collectSnapshot>;
@@ -37,7 +45,7 @@ export const collectingSnapshot: EtcdStepKind<EtcdCollectSnapshotStep, "collectE
   needs: ["snapshots"],
   disturbs: disturbsNothing,
   describe: (step) =>
-    `copy ${step.path} to ${step.localFile ?? "a file"} on this machine${step.isVariant === true ? variantExplanation : ""}`,
+    `copy ${step.path} to ${step.localFile ?? "a file"} on this machine${step.isVariant === true ? variantExplanation : ""}${step.label ? `; ${describeProtection(step.recipients)}` : ""}`,
   variables: ({ path }) => ({ path }),
   guide: (step) => ({
     title: "Copy the snapshot to your machine",
@@ -53,7 +61,10 @@ export const collectingSnapshot: EtcdStepKind<EtcdCollectSnapshotStep, "collectE
     const variant = parseVariantFile(step.localFile ?? "");
     if (variant !== undefined) return happened({ ...world, variants: [...(world.variants ?? []), variant] });
     const { sha256, revision } = found;
-    const backup = { file: `collected/${sha256.slice(0, 12)}.db`, sha256, revision, takenAtSeconds: world.timeSeconds };
+    const uid = kubeSystemUidOf(world, found.group);
+    const identity = step.label && { ...step.label.identity, ...(uid !== undefined && { kubeSystem: { uid } }) };
+    const file = `collected/${sha256.slice(0, 12)}.db`;
+    const backup = { file, sha256, revision, takenAtSeconds: world.timeSeconds, ...knownFields({ identity }) };
     return happened({ ...world, backups: [...world.backups.filter((kept) => kept.sha256 !== sha256), backup] });
   },
 };

@@ -5,6 +5,7 @@ import { quoteWord } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import { diskSpaceForDatabase, reservedDiskBytes } from "../database-size";
 import { fileToolOn, type Planning } from "../planning";
+import type { EtcdMemberSettings } from "../settings";
 import { addAndPruneSnapshots, databaseBytes, freeBytesOnParentDisk } from "../world/disk-space";
 import { contentSum, snapshotContent } from "../world/new-ids";
 import { changeOwnNode, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
@@ -15,7 +16,10 @@ export function deliverSnapshot(planning: Planning, node: string, localFile: str
   return { ...base, localFile, path, sha256, fileTool: fileToolOn(planning, node) };
 }
 
-export type EtcdDeliverSnapshotStep = ReturnType<typeof deliverSnapshot>;
+export type EtcdDeliverSnapshotStep = ReturnType<typeof deliverSnapshot> & {
+  /** The node that an encrypted `localFile` was copied from. The snapshot is taken from there if it cannot be decrypted. */
+  readonly original?: { readonly node: string; readonly at: EtcdMemberSettings; readonly path: string };
+};
 
 export const deliveringSnapshot: EtcdStepKind<EtcdDeliverSnapshotStep, "deliverEtcdSnapshot"> = {
   kind: "etcdDeliverSnapshot",

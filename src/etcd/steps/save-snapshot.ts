@@ -37,7 +37,15 @@ const lastWritesCaveat =
 export type EtcdSaveSnapshotStep = ReturnType<typeof saveSnapshot> & {
   /** Set if the next step downloads the snapshot to this directory on the operator's machine. The download can then start early. */
   readonly downloadDirectory?: string;
+  /** True if the snapshot is encrypted after its download, so that the download must not write to that directory. */
+  readonly isEncryptedLater?: boolean;
 };
+
+/** Says where the next step keeps the snapshot. */
+export function beforeDownload({ input }: Planning, step: EtcdSaveSnapshotStep): EtcdSaveSnapshotStep {
+  const { directory = ".", recipients } = input.history;
+  return { ...step, downloadDirectory: directory, ...(recipients && { isEncryptedLater: true }) };
+}
 
 export const savingSnapshot: EtcdStepKind<
   EtcdSaveSnapshotStep,

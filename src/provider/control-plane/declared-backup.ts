@@ -7,6 +7,7 @@ import { findBackups, placesOf } from "../../backup/repository/node-backups";
 import { type DataRequest, openData } from "../../backup/repository/open-data";
 import { unpack } from "../../backup/restore/node-archives";
 import { fetchArchives, sourceBackup } from "../../backup/restore/source-backup";
+import { identityOfBackup, writeLabel } from "../../backup/snapshot/label";
 import { keyIdsIn } from "../../certificates/key-material";
 import { isCaCertificatePath } from "../../certificates/rules";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
@@ -61,9 +62,11 @@ async function open(controlPlane: ControlPlaneDeclaration, source: BackupSource)
       origin.kind === "backup" && mode !== "none" ? sourceBackup(origin.backup, secrets, false) : undefined;
     const archives = backup && (await fetchArchives(controlPlane, directory.path, backup));
     const stored = (await findBackups(places)).backups.map(({ record }) => record.revision);
+    const saved = data.saveSnapshot(join(directory.path, "restored.db"));
+    if (origin.kind === "backup") writeLabel(saved.file, { identity: identityOfBackup(origin.backup.record) });
     return {
       kind: "snapshot",
-      ...data.saveSnapshot(join(directory.path, "restored.db")),
+      ...saved,
       revision,
       description: `${originText(data)} (revision ${revision})`,
       aboveRevision: Math.max(0, ...stored),

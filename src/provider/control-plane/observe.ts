@@ -22,6 +22,7 @@ import { planEntry, seenEntry } from "../../runs/record/control-plane";
 import { planSecrets } from "../../runs/record/plan-secrets";
 import type { RunRecorder } from "../../runs/record/recorder";
 import { podNamesOf } from "../../runs/state/control-plane-outputs";
+import { expireCopies } from "../../runs/state/local-copies";
 import { startObservingBackups } from "../../runs/state/newest-backup";
 import type { ResourceContext } from "../resource";
 import { type ControlPlanePart, declarationOf } from "./declaration";
@@ -104,6 +105,7 @@ function planRepair(
     const fullPlan = explained === observed ? plain : await planFor(explained);
     cache.notePlan(controlPlane, fullPlan, observed);
     const floor = { ...recorded, ...planner.memory.adoptCas(fullPlan), ...planner.memory.adoptIdentity(fullPlan) };
+    expireCopies(controlPlane, fullPlan, observations, floor);
     const podNames = podNamesOf(controlPlane, context.recorded);
     const checked = noteObstacles(fullPlan, planner, podNames, controlPlane, context);
     const noted = noteLostPods(checked, controlPlane, context.recorded, observations);

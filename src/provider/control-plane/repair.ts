@@ -16,7 +16,7 @@ import { eventEntry, planEntry } from "../../runs/record/control-plane";
 import { repairOutcome } from "../../runs/record/outcome";
 import { planSecrets } from "../../runs/record/plan-secrets";
 import { controlPlaneOutputs, podNamesOf, reasonsOf, unresolvedOf } from "../../runs/state/control-plane-outputs";
-import { retireSnapshotsAfterRestore } from "../../runs/state/etcd-history";
+import { expireCopies } from "../../runs/state/local-copies";
 import { ConsentLog } from "../consent-log";
 import type { ResourceContext, ResourceState } from "../resource";
 import { declarationOf } from "./declaration";
@@ -33,8 +33,8 @@ export async function repair(opened: OpenPart, inputs: JsonObject, context: Reso
   const { result, planner, record, firstNotes, ...ended } = await runLoop(opened, controlPlane, context);
   const { observations } = result;
   const podNames = keptPodNames(controlPlane, podNamesOf(controlPlane, context.recorded));
-  retireSnapshotsAfterRestore(controlPlane, ended.plan, planner.memory.recorded);
   const floor = planner.memory.settle(ended.plan);
+  expireCopies(controlPlane, ended.plan, observations, floor);
   const history = { ...planner.inputFor(observations).history, ...floor };
   const last = { controlPlane, podNames, observations, history, plan: ended.plan };
   const { faults, plan, told, otherCauses } = await checkBeyondPlan(opened, last, ended.causes, context);

@@ -11,6 +11,7 @@ import { isRestoreLeftOver } from "../../etcd/plan/assess/cluster-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { withRetiredMembers } from "../../etcd/retired";
 import type { NodeObservation } from "../../nodes/observation";
+import { readIdentities } from "../../runs/backup/identity";
 
 export class RestoreDataComparison {
   found: Pick<History, "sourceComparison"> = {};
@@ -37,7 +38,9 @@ export class RestoreDataComparison {
       return;
     // Loaded lazily: most runs restore nothing.
     const loaded = require("../../backup/restore/compare-data") as typeof import("../../backup/restore/compare-data");
-    this.comparison ??= new loaded.DataComparison(withRetiredMembers(etcd), restore.source);
+    this.comparison ??= new loaded.DataComparison(withRetiredMembers(etcd), restore.source, () =>
+      readIdentities({ cwd: process.env.PWD ?? process.cwd(), env: process.env }, {}),
+    );
     this.found = { sourceComparison: await this.comparison.compare(views, nodes) };
   }
 }

@@ -7,7 +7,8 @@ import { Planner, type PlannerOptions } from "../../control-plane/plan/planner";
 import { userName } from "../../core/account";
 import type { NodeObservation } from "../../nodes/observation";
 import { BackupKeySearch } from "../../runs/open/backup-keys";
-import { recordedState, storedSnapshotsOf } from "../../runs/state/etcd-history";
+import { recordedState } from "../../runs/state/etcd-history";
+import { storedSnapshotsOf } from "../../runs/state/local-copies";
 import type { ResourceContext } from "../resource";
 import { BackupFileComparison } from "./backup-files";
 import { RestoreDataComparison } from "./restore-data";
@@ -25,7 +26,7 @@ export function plannerFor(
     controlPlane,
     recorded,
     listSnapshots: () => ({
-      ...storedSnapshotsOf(controlPlane, recorded),
+      ...storedSnapshotsOf(controlPlane),
       ...keys.found,
       ...files.found,
       ...data.found,

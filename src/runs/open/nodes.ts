@@ -11,6 +11,7 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
 import { shellRecords } from "./bosh";
 import { operatorSources } from "./director";
+import { withLocalCopies } from "./local-copies";
 import { openNodes as openRealNodes } from "./real-nodes";
 
 interface OpenedNodes {
@@ -37,14 +38,17 @@ export async function openNodes(
   if (access?.kind !== "simulated") {
     const clock = systemClock();
     const bosh = { sources: operatorSources, records: shellRecords(), clock, tell: notify };
-    return { nodes: openRealNodes(controlPlane, bosh, pool), clock };
+    return { nodes: withLocalCopies(openRealNodes(controlPlane, bosh, pool), controlPlane.etcd), clock };
   }
   // Loaded only for simulated nodes.
   const { openWorldFile, simulatedClock, simulatedNodes } =
     require("../../simulator") as typeof import("../../simulator");
   const holder = openWorldFile(access.world);
   return {
-    nodes: withVerboseLog(simulatedNodes(holder, { controlPlane, files: localFiles })),
+    nodes: withLocalCopies(
+      withVerboseLog(simulatedNodes(holder, { controlPlane, files: localFiles })),
+      controlPlane.etcd,
+    ),
     clock: simulatedClock(holder),
   };
 }

@@ -5,12 +5,13 @@ import { foreignMembers } from "../../backup/snapshot/origin";
 import { advice } from "../../core/advice";
 import { requireAccepted } from "../../core/consent/require";
 import type { Risk } from "../../core/consent/risk";
-import { lacksUid } from "../../etcd/kube-system";
-import { withDeclaredIdentity } from "../../etcd/plan/assess/emptied";
+import { observedViews } from "../../etcd/assessment";
+import type { CopyIdentity } from "../../etcd/identity";
+import { identityOfUnused, ownIdentity } from "../../etcd/plan/assess/own-identity";
+import { viewOf } from "../../etcd/plan/assess/views";
+import { findForeignSource } from "../../etcd/plan/restore/foreign-source";
 import { memberGoneRisk, otherMembersRisk } from "../../etcd/plan/restore/member-risks";
-import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
 import { isListedAt } from "../../etcd/settings";
-import type { KeySpace } from "../../etcd-data/key-space";
 import type { NodeObservation } from "../../nodes/observation";
 import { refusal } from "./refusal";
 import { type RestoreSession, sessionConsents } from "./session";
@@ -18,40 +19,36 @@ import { type RestoreSession, sessionConsents } from "./session";
 interface Source {
   readonly file: string;
   readonly key: string;
-  readonly keys: KeySpace;
+  readonly identity: CopyIdentity;
+  /** The backup that has the nodes' files. */
+  readonly backup?: { readonly identity: CopyIdentity };
 }
 
-/** Returns warnings. @throws RecoveryError "blocked" if a risk is not accepted. */
+/** @throws RecoveryError "blocked" if a risk is not accepted. */
 export function checkSource(
   session: RestoreSession,
-  { file, key: source, keys }: Source,
+  { file, key: source, identity, backup }: Source,
   observations: readonly NodeObservation[],
-): readonly string[] {
+): void {
   const { etcd, site, options } = session;
+  const views = observations.map(viewOf);
   const consents = sessionConsents(session, observations);
   const ask = (risks: readonly Risk[], message: string, problems: readonly string[], first: string): void =>
     requireAccepted(consents, risks, (accept) =>
       refusal("restore-other-cluster", { message, problems, nextStep: advice`${first}, ${accept}` }),
     );
   const history = site.history();
-  const recorded = withDeclaredIdentity(etcd, history).lastKubeSystem;
-  const found = kubeSystemOf(keys.get(kubeSystemKey(etcd)));
-  const isForeign = recorded !== undefined && lacksUid(found, recorded);
-  const foreign = `the data is from another cluster: the UID of kube-system is ${found.uid ?? "none"}, but the stack records ${recorded}`;
-  // `up` offers directories without opening them. Another source only gets a warning, because the stack may have been created for the
-  // cluster that the restore replaces. The planner protects that cluster's data.
+  const cluster = ownIdentity({ etcd, views, history });
+  // The planner checks the data too. But it does not know whose files these are, and `--settings backup` writes them before it runs.
+  const [node = "", path = ""] = options.dataDir?.split(":") ?? [];
+  const data = { ...identity, ...identityOfUnused(observedViews(views), { node, path }) };
+  const found = [data, backup?.identity ?? {}].map((copy) => findForeignSource(copy, cluster));
+  const foreign = (options.finish ?? options.goBack) === true ? undefined : found.find((own) => own !== undefined);
   // guard: restore-other-clusters-directory
-  if (isForeign && (options.dataDir ?? options.filesOnly) !== undefined) {
-    const risk: Risk = {
-      kind: "foreign-source",
-      where: "",
-      facts: { source, recorded },
-      summary: "restore from another cluster than the stack records",
-    };
-    ask([risk], foreign, [], "use another directory or a backup; to restore this data anyway");
-  }
+  if (foreign !== undefined)
+    ask([foreign.risk], foreign.message, [], "check the stack and the source; to restore this data anyway");
   // A directory that etcdutl restored with its defaults lists a member at localhost.
-  if (options.dataDir !== undefined && recorded !== undefined && !isForeign) return [];
+  if (options.dataDir !== undefined && cluster.uid !== undefined && foreign === undefined) return;
 
   const declared = Object.values({ ...etcd.members, ...etcd.retired });
   // The state has a newer member list than the snapshot.
@@ -76,5 +73,4 @@ export function checkSource(
       members,
       "check the stack and the source; if the machines have new names or addresses",
     );
-  return isForeign ? [foreign] : [];
 }

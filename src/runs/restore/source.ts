@@ -10,9 +10,11 @@ import {
   openData,
 } from "../../backup/repository/open-data";
 import { type SourceBackup, sourceBackup } from "../../backup/restore/source-backup";
+import { identityOfBackup, identityOfFile, readLabel, writeLabel } from "../../backup/snapshot/label";
 import { advice, quorate } from "../../core/advice";
 import type { Consents } from "../../core/consent";
 import { inputError, unsupportedError } from "../../core/errors";
+import type { CopyIdentity } from "../../etcd/identity";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
@@ -43,6 +45,8 @@ export interface SnapshotData extends Described {
   readonly file: string;
   readonly sha256: string;
   readonly keys: KeySpace;
+  /** Whose data this is. */
+  readonly identity: CopyIdentity;
   /** The backup that has the nodes' files. Undefined for a snapshot file without --files-from. */
   readonly backup?: SourceBackup;
 }
@@ -85,10 +89,14 @@ export async function openSource(
   try {
     const observations = await observe();
     const consents = sessionConsents(session, observations);
-    const data = { ...opened, warnings: [...(opened.warnings ?? []), ...checkSource(session, opened, observations)] };
+    const data = { ...opened, identity: identityOfFile(opened.file, etcd, opened.identity) };
+    checkSource(session, data, observations);
     if (options.files === "none")
       listRequest(consents, "unchecked-files", data, "restore without checking the CA and the keys");
-    return options.disableEtcdAuth === true ? withoutAuthentication(session, data, consents) : data;
+    const final = options.disableEtcdAuth === true ? withoutAuthentication(session, data, consents) : data;
+    // The planner gets only the file. One that the operator has named keeps its own label.
+    if (dirname(final.file) === session.directory) writeLabel(final.file, { identity: data.identity });
+    return final;
   } catch (error) {
     opened.keys.close();
     throw error;
@@ -150,6 +158,8 @@ export async function openSnapshotData(session: SourceSession, point: DataReques
       file,
       sha256,
       keys: openSnapshot(file),
+      identity:
+        origin.kind === "file" ? (readLabel(origin.path)?.identity ?? {}) : identityOfBackup(origin.backup.record),
       title,
       key,
       warnings,

@@ -14,6 +14,7 @@ import type { AssessedMember, EtcdHistory, EtcdNodeView } from "../../../etcd/as
 import type { EtcdDeclaration } from "../../../etcd/declaration";
 import { type EtcdBlocker, type EtcdPlan, isAboutIdentity } from "../../../etcd/etcd-plan";
 import { withDeclaredIdentity } from "../../../etcd/plan/assess/emptied";
+import { withOwnCopies } from "../../../etcd/plan/assess/own-identity";
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { planEtcd } from "../../../etcd/plan/plan";
 import type { EtcdPlanInput } from "../../../etcd/planning";
@@ -129,14 +130,15 @@ export function etcdInputOf(
     const found = nodes.map((node) => [node, podName === undefined ? undefined : find(node, podName)] as const);
     return Object.fromEntries(found.flatMap(([node, value]) => (value === undefined ? [] : [[node, value]])));
   };
+  const views = nodes.map((node): EtcdNodeView => {
+    const observation = observations.find((candidate) => candidate.node === node);
+    return observation === undefined
+      ? { kind: "unreachable", node, reason: "it was not observed" }
+      : viewOf(observation);
+  });
   return {
     etcd,
-    views: nodes.map((node): EtcdNodeView => {
-      const observation = observations.find((candidate) => candidate.node === node);
-      return observation === undefined
-        ? { kind: "unreachable", node, reason: "it was not observed" }
-        : viewOf(observation);
-    }),
+    views,
     retirement: retirementOf(controlPlane, observations),
     separateWriters: findSeparateWriters(controlPlane.nodes, etcd, observations),
     hostObstacles: Object.fromEntries(
@@ -144,7 +146,7 @@ export function etcdInputOf(
         .filter((observation) => observation.kind === "observed")
         .map(({ node, host }) => [node, stepObstacles(valueIn(host))]),
     ),
-    history: withDeclaredIdentity(etcd, history),
+    history: withOwnCopies({ etcd, views, history: withDeclaredIdentity(etcd, history) }),
     recordedRevision: findRestoreRecord(observations)?.revision,
     consents: consentsOf({ controlPlane, observations, history }),
     probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,

@@ -60,7 +60,7 @@ function adoptStopped(facts: ClusterFacts, clusterId: MemberId, hasRival: boolea
   const cluster = { clusterId, nodes, isServing: false };
   const foreign = findForeignCluster(facts);
   if (foreign === undefined || nodes.some((node) => foreign.ownNodes.includes(node))) {
-    const { backups: _backups, variants: _variants, directory: _directory, ...record } = history;
+    const { backups: _own, otherBackups: _others, variants: _variants, directory: _directory, ...record } = history;
     if (!hasRival || clusterId !== history.lastClusterId) return undefined;
     return { ...cluster, risk: riskOf(facts, cluster, undefined, undefined), record: { ...record, isAdopted: true } };
   }

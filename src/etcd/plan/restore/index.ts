@@ -4,24 +4,26 @@
 // Restored data is recognized by its cluster id, which is derived from the restore's name.
 
 import { basename } from "node:path";
-import { backupFileName, parseBackupFileName } from "../../assessment";
+import { backupFileName, parseBackupFileName, storedWith } from "../../assessment";
 import { restoreFileName } from "../../cluster-id";
 import type { EtcdRestore } from "../../declaration";
 import type { EtcdBlocker } from "../../etcd-plan";
+import { copyPath, encryptedSuffix } from "../../local-copy";
 import { isStartedAs } from "../../membership";
-import { canRun, etcdOf, fileToolOn, isBlank, type Planning } from "../../planning";
+import { canRun, etcdOf, fileToolOn, isBlank, type Planning, settingsOf } from "../../planning";
 import type { EtcdStep } from "../../steps";
 import { archiveData } from "../../steps/archive-data";
 import { collectSnapshot } from "../../steps/collect-snapshot";
 import { deliverSnapshot } from "../../steps/deliver-snapshot";
 import { quarantineData } from "../../steps/quarantine-data";
 import { restoreSnapshot } from "../../steps/restore-snapshot";
-import { saveSnapshot } from "../../steps/save-snapshot";
+import { beforeDownload, saveSnapshot } from "../../steps/save-snapshot";
 import { startMember } from "../../steps/start-member";
 import { stopMember } from "../../steps/stop-member";
 import { stopWriters } from "../../steps/stop-writers";
 import { waitForMember } from "../../steps/wait-for-member";
 import { canBumpRevision } from "../../version";
+import { identityOn, ownIdentity } from "../assess/own-identity";
 import { diskFullBlocker } from "../disk-space";
 import { prepareDataDirectory } from "../members/replace";
 import { act, type PlanPart, refuse } from "../plan-part";
@@ -81,7 +83,8 @@ export function stopAllWriters(planning: Planning): readonly EtcdStep[] {
 
 /** Copies the snapshot off its source node and onto the nodes that need it. */
 function storeSource(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {
-  const { source } = goal.restore;
+  const { source, name: heldFor } = goal.restore;
+  const { history, views } = planning.input;
   const pending = goal.nodes.filter((node) => {
     const etcd = etcdOf(planning, node);
     return etcd !== undefined && !isRestoredData(etcd, goal);
@@ -92,36 +95,43 @@ function storeSource(planning: Planning, goal: RestoreGoal): readonly EtcdStep[]
     // The declared snapshot may exist only on a node, and must then be downloaded first. Do that only if its declared path is in Quorate's
     // own snapshot directory, so that no file of the operator's is overwritten.
     const named = parseBackupFileName(basename(localFile));
-    const isOffered = named && localFile === `${planning.input.history.directory ?? "."}/${backupFileName(named)}`;
+    const isOffered = named && localFile === copyPath(history, backupFileName(named));
     const onNode = isOffered
       ? snapshotsOnNodes(planning).find(({ backup }) => backup.sha256 === sha256)?.onNode
       : undefined;
     if (onNode === undefined || deliveries.length === 0) return deliveries;
     const reason = "the declared snapshot is stored only on this node";
-    return [collectSnapshot(planning, onNode.node, { path: onNode.path, sha256, localFile }, reason), ...deliveries];
+    const label = { identity: { ...ownIdentity(planning.input).generations.at(-1) }, heldFor };
+    return [
+      collectSnapshot(planning, onNode.node, { path: onNode.path, sha256, localFile, label }, reason),
+      ...deliveries,
+    ];
   }
   if (pending.length === 0) return [];
   const { node: from } = source;
-  const { history } = planning.input;
   const saved = snapshotOn(planning, goal, from);
   const { sha256 = "", revision = 0, takenAtSeconds = 0 } = saved ?? {};
-  const backup = history.backups.find((kept) => kept.sha256 === saved?.sha256);
+  const backup = storedWith(history, saved?.sha256);
   const steps: EtcdStep[] = [];
   if (saved === undefined) {
     const reason = `${from} has the newest data, so a snapshot is taken before anything is moved`;
     const isOfFiles = isReadFromFiles(planning, goal);
     const save = saveSnapshot(planning, from, restoreFileName(goal.restore), reason, isOfFiles);
-    steps.push({ ...save, downloadDirectory: history.directory ?? "." });
+    steps.push(beforeDownload(planning, save));
   }
   if (backup === undefined) {
     const reason = "the only copy of the data must not be on the node that is about to be changed";
-    const localFile = `${history.directory ?? "."}/${backupFileName({ revision, takenAtSeconds, sha256 })}`;
+    const localFile = copyPath(history, backupFileName({ revision, takenAtSeconds, sha256 }));
     // The local file name contains the revision and checksum, which are known only after the snapshot is saved.
     const target = saved === undefined ? {} : { localFile };
-    steps.push(collectSnapshot(planning, from, { path: goal.pathOn(from), sha256, ...target }, reason));
+    const label = { identity: identityOn(views, from), heldFor };
+    steps.push(collectSnapshot(planning, from, { path: goal.pathOn(from), sha256, label, ...target }, reason));
   }
   const others = pending.filter((node) => node !== from);
-  return [...steps, ...others.flatMap((node) => deliver(planning, goal, node, backup?.file ?? "", sha256))];
+  const deliveries = others.flatMap((node) => deliver(planning, goal, node, backup?.file ?? "", sha256));
+  if (backup?.file.endsWith(encryptedSuffix) !== true) return [...steps, ...deliveries];
+  const original = { node: from, at: settingsOf(planning, from), path: goal.pathOn(from) };
+  return [...steps, ...deliveries.map((step) => ({ ...step, original }))];
 }
 
 function deliver(planning: Planning, goal: RestoreGoal, node: string, localFile: string, sha256: string) {

@@ -4,10 +4,12 @@ import { dirname } from "node:path/posix";
 import { type Advice, advice, commandFor, joinAdvice, quorate } from "../../../core/advice";
 import { type RestoreAction, restoreNewestBackup } from "../../../core/next-action";
 import { type EtcdQuorum, observedViews } from "../../assessment";
+import { ownershipOf } from "../../identity";
 import { hasNeverJoined, type Planning } from "../../planning";
 import { isEmptyStore } from "../adopt";
 import { whyEmptied } from "../assess/emptied";
 import { minimumRevisionOf } from "../assess/minimum-revision";
+import { identityOfUnused, ownIdentity } from "../assess/own-identity";
 import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
 import { servingClusters } from "../assess/votes";
 import { type AdoptionAdvice, adviseAdoption } from "./adoption-advice";
@@ -36,7 +38,10 @@ export function adviseOnLostData(planning: Planning): LostDataAdvice | undefined
   const lostNodes = serving.filter(hasLostData).flatMap(({ nodes }) => nodes);
   // guard: advise-roll-back-over-survivor
   if (views.some((view) => !lostNodes.includes(view.node) && !hasNeverJoined(view.etcd))) return undefined;
-  const unused = unusedDataOf(planning).slice(0, directoriesMax);
+  const cluster = ownIdentity(planning.input);
+  const unused = unusedDataOf(planning)
+    .filter((data) => ownershipOf(identityOfUnused(views, data), cluster).kind !== "foreign")
+    .slice(0, directoriesMax);
   if (emptied.length + unused.length === 0) return undefined;
 
   // An unobserved node may have the data, and --roll-back would discard it once the node is back.

@@ -1,18 +1,27 @@
 // Blockers for a restore's declared source: the source is unusable, or the restore would discard newer data or a serving cluster.
 
 import { advice, quorate } from "../../../core/advice";
+import type { Consents } from "../../../core/consent";
 import { majorityOf } from "../../../core/majority";
+import { storedWith } from "../../assessment";
+import { formatMegabytes, largestDatabaseBytes } from "../../database-size";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { isSameId } from "../../member-id";
 import { answered, type EtcdObservation, revisionHeldBy } from "../../observation";
 import { etcdOf, type Planning, settingsOf } from "../../planning";
 import { isListedAt } from "../../settings";
 import { acceptedRevision } from "../assess/cluster-identity";
+import { ownIdentity } from "../assess/own-identity";
+import { blocker } from "../plan-part";
 import { type Discard, findDiscards, restoreConsents } from "./discarded-data";
+import { findForeignSource, findForeignSurvivor } from "./foreign-source";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./goal";
 import { describeSource } from "./held-data";
 import { type Advice, advisedBlocker, adviseRecovery, adviseSources } from "./recovery-advice";
 import { isUnread, restoreSources } from "./sources";
+
+/** Space for a label, and for the overhead of encryption. */
+const labelBytes = 1024 * 1024;
 
 /** Returns the blockers for the declared source. */
 export function sourceBlockers(planning: Planning, goal: RestoreGoal): readonly (EtcdBlocker | undefined)[] {
@@ -20,8 +29,58 @@ export function sourceBlockers(planning: Planning, goal: RestoreGoal): readonly 
   const unusable = source.kind === "survivor" ? survivorBlocker(planning, goal, source.node) : undefined;
   if (unusable !== undefined) return [unusable];
   const consents = restoreConsents(planning.input);
-  return findDiscards(planning.input, goal.restore).map((discard) =>
+  const discards = findDiscards(planning.input, goal.restore).map((discard) =>
     consents.accepts(discard.risk) ? undefined : consents.ask(discardBlocker(planning, goal, discard), discard.risk),
+  );
+  return [openingBlocker(planning, goal, consents), localSpaceBlocker(planning, goal), ...discards];
+}
+
+/** Blocks a source that is another cluster's, or that cannot be decrypted. */
+// guard: restore-other-clusters-data
+function openingBlocker(planning: Planning, goal: RestoreGoal, consents: Consents): EtcdBlocker | undefined {
+  const { input } = planning;
+  const { source } = goal.restore;
+  const [first = ""] = goal.nodes;
+  // The source has passed these checks before it reached the nodes, so that any operator can finish the restore.
+  if (goal.nodes.every((node) => snapshotOn(planning, goal, node) !== undefined)) return undefined;
+  const { sourceComparison } = input.history;
+  if (sourceComparison?.obstacle !== undefined)
+    return blocker(
+      "etcd-restore-source",
+      first,
+      sourceComparison.obstacle,
+      "set QUORATE_AGE_IDENTITY_FILE to the file with that key, and run the same command again",
+    );
+  const foreign =
+    source.kind === "survivor"
+      ? findForeignSurvivor(input, source.node)
+      : findForeignSource(
+          sourceComparison?.identity ?? storedWith(input.history, source.sha256)?.identity ?? {},
+          ownIdentity(input),
+        );
+  if (foreign === undefined) return undefined;
+  const nextStep = advice`check the stack and the source; ${quorate("backup", "list")} shows this cluster's backups`;
+  return consents.ask(blocker("etcd-restore-source", source.node ?? first, foreign.message, nextStep), foreign.risk);
+}
+
+/** A survivor's snapshot is downloaded after the API servers have been stopped. */
+// guard: restore-survivor-to-full-disk
+function localSpaceBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undefined {
+  const { source } = goal.restore;
+  const { history } = planning.input;
+  const survivor = source.kind === "survivor" ? etcdOf(planning, source.node) : undefined;
+  if (source.kind !== "survivor" || survivor === undefined || isRestoredData(survivor, goal)) return undefined;
+  const saved = snapshotOn(planning, goal, source.node);
+  if (storedWith(history, saved?.sha256) !== undefined) return undefined;
+  const bytes = saved?.bytes ?? largestDatabaseBytes([survivor]);
+  const full = history.disks?.find(({ freeBytes, copies }) => freeBytes < copies * (bytes + labelBytes));
+  if (full === undefined) return undefined;
+  const other = full.directory === history.directory ? "declare etcd.storedSnapshots" : "set TMPDIR to a directory";
+  return blocker(
+    "local-disk-full",
+    "",
+    `${full.directory} is full: the snapshot of ${source.node} needs ${formatMegabytes(full.copies * (bytes + labelBytes))} on this machine, and ${formatMegabytes(full.freeBytes)} are free`,
+    `free up space on that disk, or ${other} on another disk; then run the same command again`,
   );
 }
 

@@ -1,15 +1,18 @@
 // Lists the copies of the data from which a cluster without a quorum can be recovered, newest first.
 
 import { basename } from "node:path";
-import { backupFileName, type EtcdBackup, type EtcdQuorum, observedViews } from "../../assessment";
+import { backupFileName, type EtcdBackup, type EtcdQuorum, observedViews, storedWith } from "../../assessment";
 import { idsRestoredUnder, offeredRestoreNames, restoreFileName } from "../../cluster-id";
+import { copyPath } from "../../local-copy";
 import { isSameId, type MemberId } from "../../member-id";
 import { answered, clusterHeldBy, type EtcdObservation, revisionHeldBy } from "../../observation";
 import { canRun, type Planning } from "../../planning";
 import { isEmptyStore } from "../adopt";
 import { type ClusterIdentity, identifyCluster, isForeign } from "../assess/cluster-identity";
 import { whyEmptied } from "../assess/emptied";
+import { ownIdentity, predates } from "../assess/own-identity";
 import { servingClusters } from "../assess/votes";
+import { findForeignSurvivor } from "./foreign-source";
 
 interface DataCopy {
   /** Undefined if unknown. The copy is then assumed to belong to the declared cluster. */
@@ -90,13 +93,14 @@ export function snapshotsOnNodes(planning: Pick<Planning, "input">): readonly Sn
   const { views, history } = planning.input;
   const { id: clusterId } = identityOf(planning);
   if (clusterId === undefined) return [];
+  const generation = ownIdentity(planning.input).generations.findLast((own) => own.clusterId === clusterId);
   return observedViews(views).flatMap(({ node, etcd }) =>
     (answered(etcd.snapshots)?.files ?? []).flatMap(({ path, sha256, takenAtSeconds, revision, isVerified }) => {
-      const isOwn = basename(path).startsWith(`${clusterId}-r`);
-      const isKept = history.backups.some((kept) => kept.sha256 === sha256);
+      const isOwn = basename(path).startsWith(`${clusterId}-r`) && !predates(takenAtSeconds, generation);
+      const isKept = storedWith(history, sha256) !== undefined;
       if (!isVerified || revision === undefined || !isOwn || isKept) return [];
       const named = { revision, takenAtSeconds, sha256 };
-      const backup = { ...named, file: `${history.directory ?? "."}/${backupFileName(named)}` };
+      const backup = { ...named, file: copyPath(history, backupFileName(named)) };
       return [{ kind: "snapshot" as const, clusterId, revision, backup, onNode: { node, path } }];
     }),
   );
@@ -117,7 +121,7 @@ function survivors(planning: Planning): readonly SurvivorSource[] {
     const isServing =
       read.kind === "seen" || serving.some(({ quorum }) => isSameId(quorum.leaderId, answered(status)?.leaderId));
     const hasData = revision === undefined ? isUnread(etcd) : !isEmptyStore(revision, answered(keyCount));
-    if (!isSound || isServing || !hasData) return [];
+    if (!isSound || isServing || !hasData || findForeignSurvivor(planning.input, node) !== undefined) return [];
     return [{ kind: "survivor", clusterId: clusterHeldBy(etcd), revision, node, etcd }];
   });
 }
@@ -141,8 +145,8 @@ function rankOf(source: RestoreSource): number {
 }
 
 /**
- * Inserts the unconfirmed snapshots, which were stored under an earlier declaration. They are ordered by timestamp, because they may
- * predate a restore, and their revisions would then not be comparable.
+ * Inserts the unconfirmed snapshots. They are ordered by timestamp, because they may predate a restore, and their revisions would then
+ * not be comparable.
  */
 function insertByAge(
   sorted: readonly RestoreSource[],
