@@ -16,7 +16,7 @@ export type DataRelation = "contained" | "newer" | "foreign" | "unknown";
 export interface MemberComparison {
   /** Absent unless its data was read. */
   readonly revision?: number | undefined;
-  /** Absent if the source is a survivor, or if the data was not read. */
+  /** Absent if the source is a survivor, or if the data was not read. For damaged data, set only if it may have later writes. */
   readonly content?: DataRelation | undefined;
   /** Whether the snapshot has this member's cluster ID. Absent: unknown. */
   readonly hasSameClusterId?: boolean | undefined;
@@ -24,7 +24,9 @@ export interface MemberComparison {
 
 export interface SourceComparison {
   /** Absent if the source is a survivor, or a file that is not on this machine. */
-  readonly snapshot?: { readonly revision: number; readonly kubeSystem: KubeSystem } | undefined;
+  readonly snapshot?:
+    | { readonly revision: number; readonly kubeSystem: KubeSystem; readonly bytes?: number | undefined }
+    | undefined;
   /** Whose data the snapshot is. */
   readonly identity?: CopyIdentity | undefined;
   /** Why an encrypted snapshot could not be opened. */

@@ -1,17 +1,17 @@
 // Compares the members' data with the source of a restore, for the planner. A member's data is downloaded only if neither its cluster ID
 // nor its revision shows that the restore would lose writes.
 
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isDiskFull } from "../../adapters/disk-full";
 import { scratchDirectory } from "../../adapters/private-directory";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { isRecoveryError } from "../../core/errors";
 import type { ObservedView } from "../../etcd/assessment";
-import { hasClusterId } from "../../etcd/cluster-id";
+import { hasClusterId, restoreFileName } from "../../etcd/cluster-id";
 import type { EtcdDeclaration, EtcdRestore } from "../../etcd/declaration";
-import { clusterHeldBy, revisionHeldBy } from "../../etcd/observation";
-import { hasUsableData } from "../../etcd/plan/restore/held-data";
+import { answered, clusterHeldBy, revisionHeldBy } from "../../etcd/observation";
+import { hasDamagedData, hasUsableData } from "../../etcd/plan/restore/held-data";
 import { isUnread } from "../../etcd/plan/restore/sources";
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
 import type { DataRelation, MemberComparison, SourceComparison } from "../../etcd/source-comparison";
@@ -20,6 +20,7 @@ import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
 import { decryptCopy, plainPathOf } from "../snapshot/copies";
 import { identityOfFile, readLabel } from "../snapshot/label";
 import { idsOf, membersOf } from "../snapshot/members";
+import { compareDamagedMember } from "./damaged-data";
 import { readStoppedMember, saveMemberSnapshot } from "./member-data";
 
 /** Keeps what it has read for one run. */
@@ -52,21 +53,52 @@ export class DataComparison {
     // A missing file is either still on a node, or fails its delivery before any data is moved.
     const snapshot = file === undefined ? undefined : openSnapshot(file);
     try {
-      const members: Record<string, MemberComparison> = {};
+      const isRollBack = source.kind === "snapshot" && source.replacesClusters !== undefined;
+      const members: Record<string, MemberComparison> = isRollBack
+        ? {}
+        : await this.compareDamaged(views, nodes, snapshot);
       for (const view of holders) {
         const [clusterId, revision] = [clusterHeldBy(view.etcd), revisionHeldBy(view.etcd)];
         const hasSameClusterId = snapshot && clusterId && hasClusterId(idsOf(membersOf(snapshot)), clusterId);
-        const isRollBack = source.kind === "snapshot" && source.replacesClusters !== undefined;
         const isOpen = !isRollBack && hasSameClusterId !== false && (revision ?? 0) <= (snapshot?.revision ?? 0);
         members[view.node] = { hasSameClusterId, ...(isOpen && (await this.readOnce(view, nodes, snapshot))) };
       }
       const kubeSystem = kubeSystemOf(snapshot?.get(kubeSystemKey(etcd)));
       const labeled = source.kind === "snapshot" ? readLabel(source.file)?.identity : undefined;
       const identity = file === undefined ? labeled : identityOfFile(file, etcd, labeled);
-      return { snapshot: snapshot && { revision: snapshot.revision, kubeSystem }, identity, obstacle, members };
+      const bytes = file === undefined ? undefined : statSync(file).size;
+      return { snapshot: snapshot && { revision: snapshot.revision, kubeSystem, bytes }, identity, obstacle, members };
     } finally {
       snapshot?.close();
     }
+  }
+
+  private async compareDamaged(views: readonly ObservedView[], nodes: NodeAccess, snapshot: Snapshot | undefined) {
+    const { etcd } = this;
+    const members: Record<string, MemberComparison> = {};
+    const survivor = views.find(
+      (view) => this.source.kind === "survivor" && view.node === this.source.node && hasUsableData(view.etcd),
+    );
+    const source = snapshot ?? survivor;
+    if (source === undefined) return members;
+    const ownFile = etcd.restore && `/${restoreFileName(etcd.restore)}`;
+    const isUnderWay = views.some((view) =>
+      answered(view.etcd.snapshots)?.files.some(({ path }) => ownFile && path.endsWith(ownFile)),
+    );
+    for (const member of views.filter((view) => view.node in etcd.members && hasDamagedData(view.etcd))) {
+      // The restore has judged this member before it stopped it, and may have moved a part of its files since.
+      if (isUnderWay && member.etcd.service.isPaused) continue;
+      const clusterId = clusterHeldBy(member.etcd);
+      const hasSameClusterId = snapshot && clusterId && hasClusterId(idsOf(membersOf(snapshot)), clusterId);
+      const ofSurvivor = survivor && clusterHeldBy(survivor.etcd);
+      const isSameCluster = hasSameClusterId ?? (ofSurvivor ?? clusterId) === (clusterId ?? ofSurvivor);
+      const state = [member.node, "damaged", clusterId, survivor && revisionHeldBy(survivor.etcd)].join();
+      const found =
+        this.known.get(state) ?? (await compareDamagedMember({ nodes, etcd, member, source, isSameCluster }));
+      this.known.set(state, found);
+      members[member.node] = { hasSameClusterId, ...found };
+    }
+    return members;
   }
 
   /** Returns the file with the plain data, if this machine has it. */

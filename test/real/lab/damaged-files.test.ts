@@ -1,6 +1,7 @@
 // Members whose files are overwritten or cut short, on three real hosts with etcd under systemd. Each test follows the commands that
 // quorate prints, and counts the acknowledged writes afterwards.
 
+import { join } from "node:path";
 import { expect } from "chai";
 import { CountingWriter } from "./counting-writer";
 import { damageAndKill, type damages, printedRestore } from "./damaged-files";
@@ -67,32 +68,6 @@ describe("members with damaged files under real systemd", function () {
       await expectRecovered(node2);
     });
 
-  for (const damage of [
-    "both files are overwritten",
-    "the start of the log is zeroed",
-    "the database is empty",
-  ] as const)
-    it(`restores from the survivor if ${damage} on two members`, async () => {
-      await loseQuorum(damage);
-      const command = await printed("--survivor");
-      expect(command).to.include("node1");
-      expectExit(await project.run(...command), 0);
-      await expectRecovered(node2, node3);
-    });
-
-  for (const way of ["--finish", "--go-back"])
-    it(`recovers with ${way} if that restore is killed once the survivor is stopped`, async () => {
-      await loseQuorum("both files are overwritten");
-      const running = project.start(await printed("--survivor"));
-      const isStopped = async () => (await node1.ssh("pidof etcd")).stdout === "";
-      await waitUntil("the survivor is stopped", isStopped, { everyMs: 50, deadlineMs: 180_000 });
-      running.child.kill("SIGKILL");
-      await running.ended;
-      const command = await waitUntil("the lock is free", () => printed(way));
-      expectExit(await project.run(...command), 0);
-      await expectRecovered(node2, node3);
-    });
-
   it("replaces a quarantined member that votes again after a power cut", async () => {
     const before = await memberIdOn(node2);
     await node2.run("kill -KILL $(pidof etcd); rm -r /var/lib/etcd/member/wal");
@@ -110,4 +85,65 @@ describe("members with damaged files under real systemd", function () {
     expect(await memberIdOn(node2)).not.to.equal(before);
     await expectRecovered(node2);
   });
+
+  for (const damage of [
+    "both files are overwritten",
+    "the start of the log is zeroed",
+    "the database is overwritten",
+  ] as const)
+    it(`restores from the survivor if ${damage} on two members`, async () => {
+      await loseQuorum(damage);
+      const command = await printed("--survivor");
+      expect(command).to.include("node1");
+      expectExit(await project.run(...command), 0);
+      await expectRecovered(node2, node3);
+    });
+
+  it("restores from the survivor without a project, with the command that doctor prints", async () => {
+    await loseQuorum("both files are overwritten");
+    const nodes = lab.hosts.flatMap(({ name }) => ["--node", `${name}=${name}`]);
+    const env = { XDG_STATE_HOME: join(project.folder, "state-home") };
+    const { output } = await project.start(["doctor", ...nodes, "--ssh-config", lab.sshConfig], env).ended;
+    expect(output).to.contain("(etcd-data-damaged)");
+    expectExit(await project.start([...printedRestore(output, "--survivor"), "--yes"], env).ended, 0);
+    await lab.waitHealthy();
+    await writer.expectNoLoss(lab.etcdctl, lab.hosts);
+  });
+
+  it("refuses a survivor that lacks writes in a damaged member's log, and restores from that log", async () => {
+    await node3.run("systemctl stop etcd");
+    await writer.waitForWrites();
+    await Promise.all([node1, node2].map((host) => host.run(damageAndKill("the database is overwritten"))));
+    let end = await project.run(...(await printed("--survivor")));
+    expect(expectExit(end, 3)).to.contain("this run changed nothing");
+    // One of the two logs may have a write that the other lacks.
+    for (let attempt = 0; attempt < 2 && end.exitCode === 3; attempt += 1)
+      end = await project.run(...printedRestore(end.output, "--data-dir"), "--yes");
+    expectExit(end, 0);
+    await expectRecovered(node1, node2);
+  });
+
+  it("restores a snapshot over three members without a readable file", async () => {
+    await writer.stop();
+    await lab.etcdctl("snapshot save /root/kept.db", node1);
+    await Promise.all(lab.hosts.map((host) => host.run(damageAndKill("both files are overwritten"))));
+    expect((await project.preview()).output).to.contain("(etcd-quorum-lost)");
+    const file = join(node1.diskDirectory, "root/kept.db");
+    expectExit(await project.run("restore", "--stack", project.stack, "--snapshot", file, "--yes"), 0);
+    await lab.waitHealthy();
+    await writer.expectHeld(lab.etcdctl, lab.hosts);
+  });
+
+  for (const way of ["--finish", "--go-back"])
+    it(`recovers with ${way} if that restore is killed once the survivor is stopped`, async () => {
+      await loseQuorum("both files are overwritten");
+      const running = project.start(await printed("--survivor"));
+      const isStopped = async () => (await node1.ssh("pidof etcd")).stdout === "";
+      await waitUntil("the survivor is stopped", isStopped, { everyMs: 50, deadlineMs: 180_000 });
+      running.child.kill("SIGKILL");
+      await running.ended;
+      const command = await waitUntil("the lock is free", () => printed(way));
+      expectExit(await project.run(...command), 0);
+      await expectRecovered(node2, node3);
+    });
 });

@@ -13,7 +13,6 @@ export const damages = {
   "the start of the log is zeroed": fill(log, "zero", 1),
   "both files are cut short": `truncate -s 10 ${log}; truncate -s 4096 ${database}`,
   "the database is overwritten": fill(database, "urandom", 100),
-  "the database is empty": `truncate -s 0 ${database}`,
 } as const;
 
 /** Freezes etcd first, so that it writes nothing over the damage. */

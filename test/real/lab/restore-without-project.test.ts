@@ -41,7 +41,11 @@ describe("quorate restore without a project on a single real kubeadm node", func
       return commands.length > 0 && !commands.some((command) => command.includes("--survivor"));
     };
     await waitUntil("doctor has seen the damage and prints a restore", isAdvised, { deadlineMs: 180_000 });
-    const restore = `${commands[0]?.replace("FILE", "cron.db.gz")} --yes`;
+    const printed = `${commands[0]?.replace("FILE", "cron.db.gz")} --yes`;
+    // The write-ahead log is intact, and has the writes since the snapshot.
+    const refused = await user.expect(3, printed);
+    expect(refused).to.contain("--data-dir");
+    const restore = `${printed} ${/--accept discard-data-\w+/.exec(refused)?.[0] ?? expect.fail(refused)}`;
 
     const killed = user.start(restore);
     const isHalfRestored = async () => {

@@ -124,7 +124,10 @@ function spaceBlocker(planning: Planning, goal: RestoreGoal, node: string): Etcd
 
 /** Returns the size of the snapshot that is still to be saved or delivered. A survivor that does not respond has only its file to show it. */
 function sourceBytes(planning: Planning, { restore: { source } }: RestoreGoal): number {
-  const known = source.kind === "survivor" ? etcdOf(planning, source.node)?.data.databaseBytes : undefined;
+  const known =
+    source.kind === "survivor"
+      ? etcdOf(planning, source.node)?.data.databaseBytes
+      : planning.input.history.sourceComparison?.snapshot?.bytes;
   return Math.max(databaseBytes(planning), known ?? 0);
 }
 

@@ -152,6 +152,8 @@ function describeLoss(worst: HeldData, nodes: string, source: string, sourceRevi
   const { node, relation, revision = "unknown", clusterId = unknownCluster } = worst;
   if (relation === "newer")
     return `${source} is at revision ${sourceRevision}, but ${node} is at revision ${revision}: restoring from ${source} would lose the newer writes`;
+  if (worst.isDamaged && relation === "unknown")
+    return `the damaged files on ${nodes} may have writes that ${source} lacks`;
   const data = `the restore would discard the data on ${nodes} (cluster ${clusterId}, revision ${revision})`;
   if (relation !== "foreign") return `${data}, which could not be compared with ${source} and may be newer`;
   return `${data}, which has another history than ${source}: it is another cluster, or was restored or emptied since`;

@@ -21,6 +21,8 @@ export interface HeldData {
   readonly hasQuorum: boolean;
   /** True if the member lost the cluster's data and started empty, and is still behind the source. */
   readonly isRefilled: boolean;
+  /** True if etcd cannot use the member's files, so that only a salvage can recover their writes. */
+  readonly isDamaged?: boolean;
 }
 
 interface Source {
@@ -30,11 +32,16 @@ interface Source {
   readonly survivor: EtcdObservation | undefined;
 }
 
-/** Checks whether a member has data that etcd could use. Damaged data is the fault that a restore repairs. */
+/** Checks whether a member has data that etcd could use. */
 export function hasUsableData(etcd: EtcdObservation): boolean {
   const { data, read, keyCount } = etcd;
   const isSound = data.state === "present" && !data.isQuarantined && data.damage === undefined;
   return (isSound || read.kind === "seen") && !isEmptyStore(revisionHeldBy(etcd) ?? Infinity, answered(keyCount));
+}
+
+/** Checks whether a member is down with files that etcd cannot use. A part of them may still be readable. */
+export function hasDamagedData({ data, status }: EtcdObservation): boolean {
+  return status.kind === "failed" && !data.isQuarantined && (data.state === "incomplete" || data.damage !== undefined);
 }
 
 export function describeSource({ etcd, views, history }: EtcdPlanInput, { source }: EtcdRestore): Source {
@@ -55,10 +62,15 @@ export function findHeldData(input: EtcdPlanInput, restore: EtcdRestore): readon
   const views = observedViews(input.views);
   const restored = views.filter(({ etcd }) => restoredClusterIds(input.etcd).some((id) => id === clusterHeldBy(etcd)));
   const others = views.filter((view) => !restored.includes(view) && view.etcd !== source.survivor);
-  return others
+  const usable = others
     .filter(({ etcd }) => hasUsableData(etcd) && !isUnread(etcd))
     .map((view) => judge(input, source, view))
     .filter(({ hasQuorum }) => hasQuorum || (restored.length === 0 && source.revision !== undefined));
+  // guard: restore-over-writes-in-damaged-files
+  const damaged = others
+    .filter(({ node, etcd }) => hasDamagedData(etcd) && input.history.sourceComparison?.members[node]?.content)
+    .map((view) => ({ ...judge(input, source, view), isDamaged: true }));
+  return [...usable, ...damaged];
 }
 
 function judge(input: EtcdPlanInput, source: Source, view: ObservedView): HeldData {

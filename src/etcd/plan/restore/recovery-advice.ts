@@ -270,12 +270,12 @@ function offerRestore(planning: Planning, source: SurvivorSource | SnapshotSourc
   return { title: `from ${source.node}, ${held}${other}`, settings: { ...consents, restore }, command };
 }
 
-/** A restore from a survivor uses only its database. If etcd rejects that database, it may be far behind the member's log. */
+/** A restore from a survivor uses only its database. If etcd cannot start on the member's files, that database may be far behind its log. */
 function replayFirst(planning: Planning, [best]: readonly RestoreSource[]): RestoreAction | undefined {
   if (best?.kind !== "survivor") return undefined;
   const { node } = best;
   const isRejected = planning.assessment.members.some(
-    (member) => member.node === node && member.state === "crash-looping",
+    (member) => member.node === node && ["crash-looping", "damaged"].includes(member.state),
   );
   return isRejected ? restoreOf({ node, path: settingsOf(planning, node).dataDirectory }) : undefined;
 }

@@ -1,6 +1,6 @@
 // Blockers for a restore's declared source: the source is unusable, or the restore would discard newer data or a serving cluster.
 
-import { advice, quorate } from "../../../core/advice";
+import { advice, commandFor, quorate } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import { majorityOf } from "../../../core/majority";
 import { storedWith } from "../../assessment";
@@ -12,6 +12,7 @@ import { etcdOf, type Planning, settingsOf } from "../../planning";
 import { isListedAt } from "../../settings";
 import { acceptedRevision } from "../assess/cluster-identity";
 import { ownIdentity } from "../assess/own-identity";
+import { restoreOf } from "../assess/unused-data";
 import { blocker } from "../plan-part";
 import { type Discard, findDiscards, restoreConsents } from "./discarded-data";
 import { findForeignSource, findForeignSurvivor } from "./foreign-source";
@@ -95,6 +96,7 @@ function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message 
     const where = goal.restore.source.node ?? goal.nodes[0] ?? "";
     if (newer.length > 0) return refuseSource(planning, where, message, adviseSources(planning, newer));
   }
+  if (worst.isDamaged) return refuseSource(planning, node, message, adviseSalvage(planning, node));
   // Without a record, an emptied cluster is not known as such. So do not advise keeping an unverified one that is behind the snapshot.
   const isBehind = survivor === undefined && (worst.revision ?? Infinity) < revision;
   const mayBeEmptied = isRefilled || (isBehind && planning.assessment.quorum === undefined);
@@ -115,6 +117,19 @@ function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message 
   const keeping = isRefilled || holders.length === 0 ? [] : adviseSources(planning, holders).actions;
   const nextActions = [{ kind: "investigate" } as const, ...keeping];
   return { reason: "etcd-restore-source", where: node, message, nextStep, nextActions };
+}
+
+/** A restore from the member's directory replays its log, and needs both files. */
+function adviseSalvage(planning: Planning, node: string): Advice {
+  const path = settingsOf(planning, node).dataDirectory;
+  const salvage = advice`copy ${path} from ${node} to this machine, and run ${quorate("salvage")} on it`;
+  if (etcdOf(planning, node)?.data.state !== "present")
+    return { text: advice`to recover those writes, ${salvage}`, actions: [{ kind: "investigate" }] };
+  const replay = restoreOf({ node, path });
+  return {
+    text: advice`to recover those writes, run ${commandFor(replay)}; if that is refused, ${salvage}`,
+    actions: [replay, { kind: "investigate" }],
+  };
 }
 
 function refuseSource(

@@ -102,6 +102,39 @@ describe("etcd's directories on a node", () => {
     expect(marks).to.deep.equal(["2a", "ff"]);
   });
 
+  describe("with files that cannot be read", () => {
+    beforeEach(() => {
+      fill(data);
+      mkdirSync(join(data, "member", "snap"));
+      writeFileSync(join(data, "member", "snap", "db"), "database");
+    });
+
+    /** A test cannot break a disk, so a shell function fails in the program's place if it is given that file. */
+    function probeWithFailure(program: string, pattern: string, message: string) {
+      const failing = `${program}() { case "$*" in *${pattern}*) echo "${program}: file: ${message}" >&2; return 1 ;; esac; command ${program} "$@"; }`;
+      return parse(run(`${failing}\n${probeText({ client: { command: ["false"], fileCommand: ["false"] } })}`).stdout);
+    }
+
+    it("reports a read error as damage", () => {
+      const message = "Input/output error";
+      expect(probeWithFailure("cat", ".wal", message).logDamage).to.contain(message);
+      expect(probeWithFailure("cat", "snap/db", message).damage).to.contain(message);
+      expect(probeWithFailure("ls", "member/wal", message)).to.include({ state: "incomplete" });
+    });
+
+    it("reports no damage for a failure that says nothing about the files", () => {
+      const message = "Cannot allocate memory";
+      expect(probeWithFailure("head", ".wal", message)).not.to.have.any.keys("logDamage", "damage");
+      expect(probeWithFailure("cat", "snap/db", message)).not.to.have.any.keys("damage");
+      expect(probeWithFailure("ls", "member/wal", message)).to.include({ state: "unknown" });
+    });
+
+    it("reports an empty newest log file as damage", () => {
+      writeFileSync(join(data, "member", "wal", "1.wal"), "");
+      expect(parse(run(probeText()).stdout).logDamage).to.contain("1.wal");
+    });
+  });
+
   it("looks into the directories that a manifest names, also once it is paused", () => {
     fill(data);
     const manifestDirectory = join(root, "manifests");
