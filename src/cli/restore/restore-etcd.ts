@@ -2,6 +2,7 @@
 
 import { resolve } from "node:path";
 import { releaseCopy } from "../../backup/snapshot/expiry";
+import { isRefusedByPreview } from "../../control-plane/plan/restore/command";
 import { joinAdvice } from "../../core/advice";
 import { countText } from "../../core/count";
 import { blockedError } from "../../core/errors";
@@ -106,11 +107,7 @@ async function runPlan(
     const { blockers, plan } = before.result;
     const hints = hintsFor(session, before.result);
     print(...hints.map(nextStepLine));
-    // Unlike `up`, do not repair anything else if the restore itself is refused.
-    const restores = plan.some(
-      ({ kind }) => options.filesOnly === true || isRepair || kind?.startsWith("etcd") || kind === "deliverPki",
-    );
-    if (blockers.length > 0 && !restores) {
+    if (isRefusedByPreview(plan, blockers, options.filesOnly !== true && !isRepair)) {
       if (options.previewOnly !== true) print("The restore was refused; this run changed nothing.");
       return asRefusal(before.result, hints);
     }

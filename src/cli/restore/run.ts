@@ -8,21 +8,20 @@ import { scratchDirectory } from "../../adapters/private-directory";
 import { withRetiredNodes } from "../../control-plane/change-members";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
+import { declareRestore } from "../../control-plane/plan/restore/command";
 import { hasRestoredData } from "../../control-plane/plan/restore/request";
-import { findOpenRecord, highestRevisionOn } from "../../control-plane/plan/restore/unfinished";
-import { advice, bareKey, commandFor, declarationFile, quorate } from "../../core/advice";
+import { refuseBehindBackup } from "../../control-plane/plan/restore/resume";
+import { findOpenRecord } from "../../control-plane/plan/restore/unfinished";
+import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
 import { acceptedField } from "../../core/consent/ids";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { errorText, nextStepLine } from "../../core/finding-text";
-import { restoreNewestBackup } from "../../core/next-action";
 import { printable } from "../../core/printable";
 import { quoteWord } from "../../core/quote";
 import { findStack, withPassphrase } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import { observedViews } from "../../etcd/assessment";
 import type { EtcdRestore } from "../../etcd/declaration";
-import { revisionHeldBy } from "../../etcd/observation";
-import { heldClusters } from "../../etcd/plan/assess/cluster-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { hasUsableData } from "../../etcd/plan/restore/held-data";
 import type { NodeObservation } from "../../nodes/observation";
@@ -207,14 +206,8 @@ export async function restoreFrom(
       message: `${options.dataDir} is at revision ${revision}, but a backup has revision ${stored}`,
       nextStep: advice`remove --data-dir to restore the newest backup; to use the directory anyway, copy it to this machine and run ${quorate("salvage")} on it`,
     });
-  // The nodes may have lost the evidence of a repair, together with their data.
-  // guard: resume-restore-behind-backup
-  if (isResuming(options) && !isUnderWay && (stored ?? 0) > highestRevisionOn(observations))
-    throw refusal("restore-source-behind", {
-      message: `a backup has revision ${stored}, which is newer than all data of the unfinished restore`,
-      nextStep: advice`run ${commandFor(restoreNewestBackup)} to restore the newest backup`,
-      nextActions: [restoreNewestBackup],
-    });
+  const behind = isResuming(options) && !isUnderWay ? refuseBehindBackup(stored ?? 0, observations) : undefined;
+  if (behind !== undefined) throw refusal(behind.reason, behind);
   if (options.dataDir !== undefined && !isUnderWay && source.kind === "snapshot")
     cautions.push(...(await compareWithPeers(session, options.dataDir, source.keys)));
   const isKnown = findOpenRecord(observations) ?? observedViews(session.views).find(({ etcd }) => hasUsableData(etcd));
@@ -249,7 +242,7 @@ export async function restoreFrom(
   return { ...result, details: { ...details, formerNodes, ...result.details } };
 }
 
-/** `knownRevisions` come from the store and from the comparison. The nodes' own revisions are added here. */
+/** `knownRevisions` come from the store and from the comparison. */
 function declare(
   session: ObservedCommandSession,
   name: string,
@@ -257,21 +250,9 @@ function declare(
   knownRevisions: readonly number[] = [],
   { authorities, declared: files }: FileComparison = noFiles,
 ): EtcdRestore {
-  const named = { name, ...(session.options.otherCluster === true && { otherCluster: true }) };
-  if (source.kind === "survivor") return { ...named, source: { kind: "survivor", node: source.node } };
-  const { file, sha256, keys } = source;
-  const held = observedViews(session.views).map(({ etcd }) => revisionHeldBy(etcd) ?? 0);
-  const aboveRevision = Math.max(0, ...knownRevisions, ...held);
-  const rollBack = session.options.rollBack === true && {
-    replacesClusters: heldClusters(observedViews(session.views)).toSorted(),
-  };
-  const snapshot = {
-    kind: "snapshot",
-    file,
-    sha256,
-    description: source.title,
-    revision: keys.revision,
-    aboveRevision,
-  } as const;
-  return { ...named, source: { ...snapshot, authorities: [...authorities], ...rollBack, ...(files && { files }) } };
+  if (source.kind === "survivor") return declareRestore(session, name, source);
+  const { kind, file, sha256, keys, title: description } = source;
+  const snapshot = { kind, file, sha256, description, revision: keys.revision, authorities: [...authorities] };
+  const aboveRevision = Math.max(0, ...knownRevisions);
+  return declareRestore(session, name, { ...snapshot, aboveRevision, ...(files && { files }) });
 }

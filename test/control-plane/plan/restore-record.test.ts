@@ -5,6 +5,7 @@ import { recordRestoreEnd, writeRestoreRecord } from "../../../src/control-plane
 import { UndoneStops } from "../../../src/control-plane/converge/undone-stops";
 import { planOnce } from "../../../src/control-plane/plan/planner";
 import { noHistory } from "../../../src/control-plane/plan/propose/etcd";
+import { nameFromRecord } from "../../../src/control-plane/plan/restore/command";
 import { withRestore } from "../../../src/control-plane/plan/restore/request";
 import { resumeRestore } from "../../../src/control-plane/plan/restore/resume";
 import { idsRestoredUnder } from "../../../src/etcd/cluster-id";
@@ -12,19 +13,21 @@ import { answered } from "../../../src/etcd/observation";
 import { renderEndpoints } from "../../../src/etcd/text/etcd-text";
 import { seen, unknown } from "../../../src/nodes/observation";
 import { parseRestoreRecord } from "../../../src/nodes/restore-record";
-import { nameRestore } from "../../../src/runs/restore/naming";
 import { sourceToResume } from "../../../src/runs/restore/unfinished";
 import { advance } from "../../../src/simulator/advance";
 import { playEpisode } from "../../../src/simulator/episode/play";
 import { episodeSchema } from "../../../src/simulator/episode/script";
 import { injectFault } from "../../../src/simulator/faults";
 import { observeNode } from "../../../src/simulator/observe/node";
+import { testConsents } from "../../consents";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 
 const controlPlane = etcdDeclaration({}, 3);
 const { etcd } = controlPlane;
 const names = Object.keys(etcd.members);
 const sha256 = "a".repeat(64);
+const refusedName = (options, source, observations) =>
+  nameFromRecord({ etcd, options }, source, observations, testConsents()).message;
 const lose = (node) => [
   { kind: "service-stopped", node, service: "kubelet" },
   { kind: "member-fault", node, fault: { kind: "etcd-killed", node } },
@@ -114,9 +117,9 @@ describe("the record of a restore", () => {
     });
 
     it("does not let --roll-back cover later writes [guard: finish-with-outdated-roll-back]", () => {
-      expect(resumed(since(lost, { paused: "cp-0" }))).to.equal("restore");
+      expect(resumed(since(lost, { paused: "cp-0" }))).to.equal("snapshot");
       const later = since(lost, { paused: "cp-0", writes: 1 });
-      expect([resumed(later), resumed(later, "finish", false)]).to.deep.equal(["restore-unfinished", "restore"]);
+      expect([resumed(later), resumed(later, "finish", false)]).to.deep.equal(["restore-unfinished", "snapshot"]);
       expect(resumed(since([], { paused: "cp-2" })), "it never lost its quorum").to.equal("restore-unfinished");
     });
 
@@ -137,7 +140,7 @@ describe("the record of a restore", () => {
     });
 
     it("stays open if an emptied cluster serves under the old ID", () => {
-      expect(resumed(since([], { writes: -1, wasDown: true }), "finish", false)).to.equal("restore");
+      expect(resumed(since([], { writes: -1, wasDown: true }), "finish", false)).to.equal("snapshot");
     });
 
     it("does not run again from its declaration", () => {
@@ -149,9 +152,8 @@ describe("the record of a restore", () => {
     });
 
     it("does not run again from the first command without a new consent", () => {
-      const session = (options) => ({ site: { history: () => ({}) }, etcd, options });
       for (const options of [{ rollBack: true }, { accept: ["discard-data-0123456789"] }])
-        expect(() => nameRestore(session(options), source, since([]))).to.throw("the cluster has served without it");
+        expect(refusedName(options, source, since([]))).to.contain("the cluster has served without it");
     });
 
     it("is ended on the nodes by a backup, unless a run holds a lock", async () => {
@@ -219,12 +221,8 @@ describe("the record of a restore", () => {
     const [clusterId] = idsRestoredUnder(etcd, "night");
     const observations = structuredClone(observe([], { phase: "ended" }));
     for (const own of observations) own.etcd.value.status.value.clusterId = clusterId;
-    const name = (lastClusterId) => {
-      const site = { history: () => ({ lastClusterId }) };
-      return nameRestore({ site, etcd, options: { rollBack: true } }, source, observations);
-    };
-    expect(() => name(clusterId)).to.throw("ops@laptop has already restored this source");
-    expect(() => name("abc")).to.throw("ops@laptop has already restored this source");
+    const refusal = refusedName({ rollBack: true }, source, observations);
+    expect(refusal).to.contain("ops@laptop has already restored this source");
   });
 
   it("does not go back to less than the old cluster had [guard: go-back-to-older-data]", async () => {

@@ -1,18 +1,28 @@
 // Says how an unfinished restore goes on: the finding that offers the ways out, and the refusals of `--finish` and `--go-back`.
 
 import { toMinute } from "../../../certificates/fault-text";
-import { type Advice, advice, commandFor, inProject, quorate } from "../../../core/advice";
+import { type Advice, advice, bareKey, commandFor, declarationFile, inProject, quorate } from "../../../core/advice";
 import { type Finding, fault, note } from "../../../core/finding";
+import { type NextAction, restoreNewestBackup } from "../../../core/next-action";
 import { unfinishedRestoreCode } from "../../../core/next-step";
 import { type ObservedView, observedViews } from "../../../etcd/assessment";
 import { bootstrapClusterId, restoreToken } from "../../../etcd/cluster-id";
 import type { EtcdDeclaration } from "../../../etcd/declaration";
-import { clusterHeldBy } from "../../../etcd/observation";
+import { clusterHeldBy, mayRun, revisionHeldBy } from "../../../etcd/observation";
 import { viewOf } from "../../../etcd/plan/assess/views";
+import { editEtcd } from "../../../etcd/plan/restore/recovery-advice";
+import { isListedAt } from "../../../etcd/settings";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { RestoreRecord } from "../../../nodes/restore-record";
 import { canRestartOldCluster, hasClusterOf, oldMembers } from "./recorded-data";
-import { findOpenRecord, findRestoreRecord, isAsRecorded, isCurrent, standingOf } from "./unfinished";
+import {
+  findOpenRecord,
+  findRestoreRecord,
+  highestRevisionOn,
+  isAsRecorded,
+  isCurrent,
+  standingOf,
+} from "./unfinished";
 
 export const damagedRecordKind = "restore-record-damaged";
 
@@ -20,16 +30,28 @@ const finishCommand = commandFor({ kind: "restore", source: { kind: "finish" } }
 const backCommand = commandFor({ kind: "restore", source: { kind: "go-back" } });
 const startRest = advice`to start what the restore has left stopped, run ${backCommand}`;
 
-/** "restart": the old members only need a start. "restore": the data comes from the record's source, or from the old cluster. */
+export interface ResumeRefusal {
+  readonly reason:
+    | "restore-none-unfinished"
+    | "restore-unfinished"
+    | "restore-source-damaged"
+    | "restore-source-behind";
+  readonly message: string;
+  readonly nextStep: Advice;
+  readonly nextActions?: readonly NextAction[];
+}
+
+type Replaced = NonNullable<RestoreRecord["replaced"]>;
+
 export type Resumption =
+  /** The old members only need a start. */
   | { readonly kind: "restart" }
-  | { readonly kind: "restore"; readonly record: RestoreRecord }
-  | {
-      readonly kind: "refused";
-      readonly reason: "restore-none-unfinished" | "restore-unfinished" | "restore-source-damaged";
-      readonly message: string;
-      readonly nextStep: Advice;
-    };
+  | { readonly kind: "survivor"; readonly node: string }
+  /** The snapshot that the restore has put on a node. */
+  | { readonly kind: "snapshot"; readonly record: RestoreRecord; readonly sha256: string }
+  /** The newest data of the replaced cluster, in place or archived. */
+  | { readonly kind: "old-data"; readonly record: RestoreRecord; readonly replaced: Replaced }
+  | ({ readonly kind: "refused" } & ResumeRefusal);
 
 /** Decides what `--finish` or `--go-back` does. The command may have been printed long ago, so only the nodes' state counts. */
 export function resumeRestore(
@@ -37,6 +59,15 @@ export function resumeRestore(
   etcd: EtcdDeclaration,
   observations: readonly NodeObservation[],
 ): Resumption {
+  // guard: go-back-with-declared-restore
+  if (way === "go-back" && etcd.restore !== undefined && etcd.restore.name === findOpenRecord(observations)?.name)
+    return {
+      kind: "refused",
+      reason: "restore-unfinished",
+      message: "cannot go back while this restore is declared, because the next plan would continue it",
+      nextStep: advice`remove ${bareKey("etcd.restore")} from ${declarationFile}, then run the same command again`,
+      nextActions: [editEtcd({ restore: undefined })],
+    };
   const record = findRestoreRecord(observations);
   const look = advice`run ${quorate("doctor")} to see what the cluster needs`;
   const none = { kind: "refused", reason: "restore-none-unfinished", nextStep: look } as const;
@@ -46,7 +77,8 @@ export function resumeRestore(
   const views = observedViews(observations.map(viewOf));
   // The restored cluster is whole before the restore's last restarts.
   const hasRestartsLeft = record.phase === "joining" && standing === "ended" && hasClusterOf(record, etcd, views);
-  if (way === "finish" && hasRestartsLeft && oldMembers(record, views).length === 0) return { kind: "restore", record };
+  if (way === "finish" && hasRestartsLeft && oldMembers(record, views).length === 0)
+    return recordedSource(record, etcd);
   const ended = `${describeBegin(record)}; that restore has ended, because the cluster has served since`;
   // guard: resume-ended-restore
   if (standing === "ended") return { ...none, message: ended };
@@ -61,7 +93,7 @@ export function resumeRestore(
       message: `${describeBegin(record)}; the cluster may have accepted writes since, which --roll-back does not cover`,
       nextStep: waysOut(record, views, false),
     };
-  if (way === "finish") return { kind: "restore", record };
+  if (way === "finish") return recordedSource(record, etcd);
   if (record.replaced === undefined)
     return {
       kind: "refused",
@@ -69,7 +101,52 @@ export function resumeRestore(
       message: "cannot go back: no member had usable data before the restore",
       nextStep: advice`run ${finishCommand}, or restore another source`,
     };
-  return canRestartOldCluster(record, views) ? { kind: "restart" } : { kind: "restore", record };
+  if (canRestartOldCluster(record, views)) return { kind: "restart" };
+  // A restore stops every member before it moves any data.
+  const [running] = oldMembers(record, views)
+    .filter((view) => mayRun(view.etcd))
+    .sort((a, b) => (revisionHeldBy(b.etcd) ?? 0) - (revisionHeldBy(a.etcd) ?? 0));
+  return running !== undefined && (revisionHeldBy(running.etcd) ?? 0) >= record.replaced.revision
+    ? { kind: "survivor", node: running.node }
+    : { kind: "old-data", record, replaced: record.replaced };
+}
+
+function recordedSource(record: RestoreRecord, etcd: EtcdDeclaration): Resumption {
+  const { source, members } = record;
+  if (source.kind === "snapshot") return { kind: "snapshot", record, sha256: source.sha256 };
+  // Another operator may have other names for the nodes.
+  const peerUrl = members.find(({ node }) => node === source.node)?.peerUrl ?? "";
+  const own = Object.entries(etcd.members).find(([, member]) => isListedAt([peerUrl], member));
+  return { kind: "survivor", node: own?.[0] ?? source.node };
+}
+
+/** Returns the newest intact data of the replaced cluster that was found, or the refusal to go back to it. */
+export function checkOldData<Found extends { readonly directory: string; readonly revision: number }>(
+  { revision }: Replaced,
+  newest: Found | undefined,
+): Found | ResumeRefusal {
+  // guard: go-back-to-older-data
+  if (newest !== undefined && newest.revision >= revision) return newest;
+  return {
+    reason: "restore-source-behind",
+    message: `cannot go back: the old cluster had reached revision ${revision}, and ${newest === undefined ? "no intact data of it was found" : `${newest.directory} has ${newest.revision}`}`,
+    nextStep: advice`bring back every node, or run ${finishCommand}; to restore older data anyway, name it with --data-dir`,
+  };
+}
+
+/** The nodes may have lost the evidence of a repair, together with their data. `stored` is the highest revision of the backups. */
+// guard: resume-restore-behind-backup
+export function refuseBehindBackup(
+  stored: number,
+  observations: readonly NodeObservation[],
+): ResumeRefusal | undefined {
+  if (stored <= highestRevisionOn(observations)) return undefined;
+  return {
+    reason: "restore-source-behind",
+    message: `a backup has revision ${stored}, which is newer than all data of the unfinished restore`,
+    nextStep: advice`run ${commandFor(restoreNewestBackup)} to restore the newest backup`,
+    nextActions: [restoreNewestBackup],
+  };
 }
 
 /** Returns the findings about the nodes' records. */
