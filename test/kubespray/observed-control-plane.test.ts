@@ -41,7 +41,7 @@ describe("controlPlaneOfSite", () => {
       configFile: "/site/lab/ssh_config",
     });
     expect(notes).to.have.length(1);
-    expect(notes[0]?.cause).to.contain("-o ForwardAgent=yes");
+    expect(notes[0]?.cause).to.contain("-o ForwardAgent ");
     expectWording(notes[0]?.cause);
   });
 

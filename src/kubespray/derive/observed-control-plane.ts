@@ -131,9 +131,10 @@ function accessOf(variables: HostVariables, host: string, sshConfig: string | un
         })
       : options;
   const configFile = sshConfig ?? options.configFile;
+  // Only an option's name is quoted, because a ProxyCommand may contain a password.
   const notes = ignored.map(
     (option) =>
-      `ansible_ssh_*_args: quorate ignores ${option} when it observes hosts. Set it with --ssh-config FILE instead.`,
+      `ansible_ssh_*_args: quorate ignores ${/^-(?:o \w+(?=[= ])|[A-Za-z])/.exec(option)?.[0] ?? "an argument"} when it observes hosts. Set it with --ssh-config FILE instead.`,
   );
   return {
     access: {

@@ -1,6 +1,7 @@
 // Builds the input for the rules that a recovery inventory must meet. The input contains the original inventory, and the recovery
 // inventory as parsed from its rendered text.
 
+import { addressNames } from "../derive/broken-hosts";
 import type { DerivedInventory } from "../derive/derive";
 import type { ChosenProcedure } from "../derive/procedure";
 import type { Situation } from "../derive/situation";
@@ -8,7 +9,7 @@ import type { Inventory, InventoryVariable, SourcePosition } from "../inventory"
 import type { PreparationStep } from "../preparation-step";
 import { EffectiveVariables } from "../read/effective-variables";
 import { isSameValue } from "../read/inventory-builder";
-import { parseIniInventory } from "../read/parse-ini";
+import { parseIniInventory, splitHostLine } from "../read/parse-ini";
 import { parseYamlInventory } from "../read/parse-yaml";
 import type { EvidenceLine, ProvenRule, VariableChange, Violation } from "../recovery";
 import type { RecoveryCommand } from "../text/command";
@@ -69,12 +70,20 @@ function variableChanges(
   return changes;
 }
 
+/** The variables whose values may be quoted. Any other may be a password, and the proof is printed and stored. */
+const quotableNames: readonly string[] = [...addressNames, "etcd_member_name", "main_ip", "main_access_ip"];
+
 function shown(variable: InventoryVariable | undefined): string | undefined {
-  const value = variable?.value;
-  if (value === undefined || typeof value === "string") return value;
-  // Never print a vault-encrypted value. Long values would only clutter the report.
-  const text = JSON.stringify(value, (_, inner: unknown) => (typeof inner === "bigint" ? String(inner) : inner));
-  return text.length > 60 || text.includes("__ansible_vault") ? "(value not shown)" : text;
+  if (variable === undefined) return undefined;
+  const { name, value } = variable;
+  return quotableNames.includes(name) && typeof value !== "object" ? String(value) : "(value not shown)";
+}
+
+/** Leaves out the other variables of an INI host line. A line of a generated YAML inventory has at most one. */
+function quotableLine(line: string): string {
+  const [first, ...assignments] = splitHostLine(line).words;
+  const kept = assignments.filter((word) => quotableNames.includes(word.split("=", 1)[0] ?? ""));
+  return [first, ...kept, ...(kept.length < assignments.length ? ["(other variables not shown)"] : [])].join(" ");
 }
 
 /** The result of a rule: met, not needed, or violated, each with a reason. */
@@ -113,8 +122,9 @@ export function violated(
 const evidenceMax = 12;
 
 /** Returns the lines at these positions in the recovery inventory. */
-function evidence({ lines }: ProofContext, positions: readonly (SourcePosition | undefined)[]) {
-  return positions.flatMap((place) => (place === undefined ? [] : lineAt(lines, place))).slice(0, evidenceMax);
+function evidence({ lines, written }: ProofContext, positions: readonly (SourcePosition | undefined)[]) {
+  const found = positions.flatMap((place) => (place === undefined ? [] : lineAt(lines, place))).slice(0, evidenceMax);
+  return written.format === "ini" ? found.map((line) => ({ ...line, text: quotableLine(line.text) })) : found;
 }
 
 /** Returns the first line of a rendered file that contains `text`. */

@@ -2,7 +2,10 @@
 
 import { exceeds, type Limit } from "../../core/limits";
 
-/** A syntax error in one entry. The parser records it and continues with the next entry. */
+/**
+ * A syntax error in one entry. The parser records it and continues with the next entry. The message must not quote the entry, which
+ * may contain a password.
+ */
 export class EntrySyntaxError {
   constructor(readonly message: string) {}
 }

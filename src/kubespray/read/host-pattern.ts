@@ -24,13 +24,16 @@ const addressPattern = /^[0-9a-f:.]+$/i;
 export function parseHostPattern(text: string): HostPattern {
   if (text === "---")
     throw new EntrySyntaxError("found the YAML document marker '---', but the file is being read as INI");
+  // Ansible would take it for a host, and host names are printed.
+  if (text.includes("="))
+    throw new EntrySyntaxError("found a variable instead of a host name: move it to a host, or to the group's vars");
   if (text.includes("[") && text.length > limits.hostPattern.max)
     throw new EntryLimitError("the entry", limits.hostPattern);
   const { pattern, port } = splitPort(text);
   if (port === undefined && text.endsWith(":"))
-    throw new EntrySyntaxError(`invalid host '${text}': the trailing ':' must be followed by a port`);
-  const hosts = parseRanges(pattern, pattern);
-  if (hosts.count > limits.hosts.max) throw new EntryLimitError(`the range in '${pattern}'`, limits.hosts);
+    throw new EntrySyntaxError("invalid host: the trailing ':' must be followed by a port");
+  const hosts = parseRanges(pattern);
+  if (hosts.count > limits.hosts.max) throw new EntryLimitError("the host range", limits.hosts);
   return { count: hosts.count, nameAt: hosts.nameAt, port };
 }
 
@@ -45,16 +48,16 @@ function splitPort(text: string): { readonly pattern: string; readonly port: num
   return { pattern: text, port: undefined };
 }
 
-/** Parses the ranges in `rest`, which is the part of `pattern` that has not been parsed yet. The last range varies fastest. */
-function parseRanges(rest: string, pattern: string): Sequence {
+/** Parses the ranges in the rest of a pattern. The last range varies fastest. */
+function parseRanges(rest: string): Sequence {
   const open = rest.indexOf("[");
   if (open < 0) return { count: 1, nameAt: () => rest };
   const close = rest.indexOf("]", open);
-  if (close < 0) throw new EntrySyntaxError(`the range in '${pattern}' has no closing ']'`);
+  if (close < 0) throw new EntrySyntaxError("the host range has no closing ']'");
   const steps = rangeSteps(rest.slice(open + 1, close));
-  if (typeof steps === "string") throw new EntrySyntaxError(`the range in '${pattern}' ${steps}`);
+  if (typeof steps === "string") throw new EntrySyntaxError(`the host range ${steps}`);
   const head = rest.slice(0, open);
-  const tail = parseRanges(rest.slice(close + 1), pattern);
+  const tail = parseRanges(rest.slice(close + 1));
   return {
     count: steps.count * tail.count,
     nameAt: (index) => head + steps.nameAt(Math.floor(index / tail.count)) + tail.nameAt(index % tail.count),
@@ -68,7 +71,7 @@ function rangeSteps(inner: string): Sequence | string {
   if (last === undefined || rest.length > 0) return "must be begin:end or begin:end:step";
   if (last === "") return "has no end";
   const step = Number(stepText);
-  if (!/^\d+$/.test(stepText) || step < 1) return `has an invalid step '${stepText}': must be a positive integer`;
+  if (!/^\d+$/.test(stepText) || step < 1) return "has an invalid step: must be a positive integer";
   const isPadded = begin.length > 1 && begin.startsWith("0");
   if (isPadded && begin.length !== last.length) return "is zero-padded, so begin and end must have the same length";
   const [from, to] = [letters.indexOf(begin), letters.indexOf(last)];

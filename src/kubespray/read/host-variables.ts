@@ -41,8 +41,7 @@ export class HostVariables extends EffectiveVariables {
     if (text !== null) return text;
     const found = this.winning(host, name);
     const place = found === undefined ? "" : `${found.position.file}:${found.position.line}: `;
-    const template = found?.value ?? roleDefaults[name];
-    throw inputError(`${place}'${name}' of host '${host}' is a template that only Ansible can evaluate: ${template}`, {
+    throw inputError(`${place}'${name}' of host '${host}' is a template that only Ansible can evaluate`, {
       hint: `set a literal value for ${host} in the inventory, or collect the facts another way and pass them with --facts FILE`,
     });
   }

@@ -105,7 +105,7 @@ class IniReader {
     if (group === undefined) {
       if (!line.endsWith("]")) return false;
       refuse(findInWord(line));
-      throw new EntrySyntaxError(`invalid section header '${line}': must contain no spaces and at most one ':'`);
+      throw new EntrySyntaxError("invalid section header: must contain no spaces and at most one ':'");
     }
     if (part !== "hosts" && part !== "children" && part !== "vars")
       throw new EntrySyntaxError(`section [${group}:${part}] has an unknown type: use :children, :vars or no suffix`);
@@ -131,7 +131,7 @@ class IniReader {
       case "children": {
         const [, name, comment] = childPattern.exec(line) ?? [];
         if (name === undefined) refuse(findInWord(line));
-        if (name === undefined) throw new EntrySyntaxError(`expected a group name, found '${shown(line)}'`);
+        if (name === undefined) throw new EntrySyntaxError("expected one group name");
         this.builder.child(this.group, name, this.position);
         this.addReference("children", name, `[${this.group}:children] includes`);
         return { name, comment };
@@ -139,7 +139,7 @@ class IniReader {
       case "vars": {
         const at = line.indexOf("=");
         const name = line.slice(0, Math.max(at, 0)).trim();
-        if (name === "") throw new EntrySyntaxError(`expected key=value, found '${shown(line)}'`);
+        if (name === "") throw new EntrySyntaxError("expected key=value");
         const text = line.slice(at + 1).trim();
         refuse(findLookalike(name) ?? findLookalike(text));
         const variable = this.variable(name, text);
@@ -160,11 +160,11 @@ class IniReader {
     const { port } = hosts;
     const portVariable = port === undefined ? undefined : this.variable("ansible_port", String(port));
     const variables: InventoryVariable[] = [];
-    for (const assignment of assignments) {
+    for (const [index, assignment] of assignments.entries()) {
       const at = assignment.indexOf("=");
       if (at < 1)
         throw new EntrySyntaxError(
-          `expected key=value after the host '${shown(pattern)}', found '${shown(assignment)}'`,
+          `word ${index + 2} of the host line is not key=value; quote a value that has spaces`,
         );
       variables.push(this.variable(assignment.slice(0, at), assignment.slice(at + 1)));
     }
@@ -190,7 +190,7 @@ const piece = /[ \t\r]+|(#.*)|\\(.)|'([^']*)'|"([^"\\]*(?:\\.[^"\\]*)*)"|([^ \t\
  * Splits a line on whitespace. Handles quotes, backslashes and `#` as Python's shlex does.
  * @throws EntrySyntaxError for an unclosed quote or a trailing backslash.
  */
-function splitHostLine(line: string): { readonly words: readonly string[]; readonly comment?: string } {
+export function splitHostLine(line: string): { readonly words: readonly string[]; readonly comment?: string } {
   // Fast path: a large site has many lines, and most contain no special characters.
   if (!/["'\\#\u00a0-\uffff]/.test(line)) return { words: line.split(/[ \t\r]+/).filter(Boolean) };
   const words: string[] = [];
@@ -216,8 +216,4 @@ function splitHostLine(line: string): { readonly words: readonly string[]; reado
 /** Rejects a Unicode lookalike of a space or quote, which Ansible would read as part of a name or value. */
 function refuse(lookalike: Lookalike | undefined): void {
   if (lookalike !== undefined) throw new EntrySyntaxError(describeLookalike(lookalike));
-}
-
-function shown(text: string): string {
-  return text.length > 80 ? `${text.slice(0, 80)}...` : text;
 }

@@ -73,7 +73,8 @@ export function parseYamlNodes(path: string, text: string): YamlNode {
       if (reason !== "deficient indentation" || charactersLeft < 0) {
         const lookalike = explainSyntaxError(read, line + 1);
         if (lookalike !== undefined) throw lookalikeError(path, lookalike.line, lookalike);
-        throw inputError(`${path}:${line + 1}: invalid YAML: ${reason}`);
+        // A password that starts with `!` is read as a tag, which the parser quotes.
+        throw inputError(`${path}:${line + 1}: invalid YAML: ${reason.replace(/: .*| ".*/s, "")}`);
       }
       // Inside brackets or quotes, Ansible accepts any indentation, such as a closing bracket directly under its key. js-yaml does not,
       // so indent the line and retry.

@@ -1,9 +1,20 @@
 // Writes a recovery directory atomically. Ansible looks for group_vars and host_vars next to the inventory, so the site's variable
 // files are copied into the recovery directory. They are copied unchanged, and are not decrypted.
 
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { inputError } from "../../core/errors";
+import { filesBelow } from "../../core/files-below";
 import type { Site } from "../inventory";
 import type { RenderedFile } from "../recovery";
 
@@ -31,8 +42,10 @@ export function writeRecovery(
   const temporary = mkdtempSync(join(dirname(target), `.${basename(target)}-`));
   try {
     for (const { from, to } of copies) {
-      if (existsSync(from))
-        cpSync(from, join(temporary, to), { recursive: true, dereference: true, preserveTimestamps: true });
+      if (!existsSync(from)) continue;
+      cpSync(from, join(temporary, to), { recursive: true, dereference: true, preserveTimestamps: true });
+      // The directory is private too, but the operator may copy these out of it.
+      for (const name of filesBelow(join(temporary, to))) chmodSync(join(temporary, to, name), 0o600);
     }
     for (const file of files) {
       mkdirSync(dirname(join(temporary, file.path)), { recursive: true });

@@ -205,7 +205,8 @@ describe("a site", () => {
       const groups = ["etcd", "broken_etcd", "broken_kube_control_plane"].map((name) => read().tree.hostsOf(name));
       expect(groups).to.deep.equal([["taco-w1", ...masters, "taco-w2"], masters, masters]);
       expect(read().text("taco-w1", "etcd_member_name")).to.equal("etcd4");
-      expect(texts).to.have.all.keys("hosts.ini", "PROOF.md");
+      const guard = ["guard-reset.yml", "action_plugins/command.py", "scripts/guard-reset.sh"];
+      expect(texts).to.have.all.keys("hosts.ini", "PROOF.md", ...guard);
       expectWording([...proof.notChecked, ...proof.notes, command]);
     });
 

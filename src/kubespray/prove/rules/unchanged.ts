@@ -24,8 +24,8 @@ export const unchangedRules: readonly Rule[] = [
           !(created.has(host) && addressNames.includes(name)),
       );
       if (unexpected === undefined) return met(`${context.written.hosts.length} hosts were compared.`);
-      const { host, name, before = "not set", after = "not set" } = unexpected;
-      return violated(`'${name}' of '${host}' would change from '${before}' to '${after}' because its groups change`, {
+      const { host, name } = unexpected;
+      return violated(`'${name}' of '${host}' would change because its groups change`, {
         smallestChange: `set ${name} directly on ${host} in the original inventory, so that it does not depend on the host's groups`,
       });
     },
