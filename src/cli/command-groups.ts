@@ -35,7 +35,6 @@ const groups: readonly CommandGroup[] = [
   { commands: ["readdress"], load: () => (require("./readdress") as typeof import("./readdress")).register },
   { commands: ["rehearse"], load: () => (require("./rehearse") as typeof import("./rehearse")).register },
   { commands: ["restore"], load: () => (require("./restore") as typeof import("./restore")).register },
-  { commands: ["restore-pki"], load: () => (require("./restore-pki") as typeof import("./restore-pki")).register },
   { commands: ["runbook"], load: () => (require("./runbook") as typeof import("./runbook")).register },
   { commands: ["salvage"], load: () => (require("./salvage") as typeof import("./salvage")).register },
   { commands: ["trust"], load: () => (require("./trust") as typeof import("./trust")).register },

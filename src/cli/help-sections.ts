@@ -6,7 +6,7 @@ export const helpSections: Readonly<Record<string, readonly string[]>> = {
   "First steps": ["demo", "init"],
   "Every day": ["preview", "up", "backup", "watch"],
   "In an outage": ["doctor", "explain", "restore", "undelete", "undo"],
-  "Other ways to recover": ["runbook", "inventory", "restore-pki", "salvage"],
+  "Other ways to recover": ["runbook", "inventory", "salvage"],
   "Change the declaration": ["capture", "config", "add-node", "retire", "readdress"],
   "Past runs": ["history", "show"],
   Simulation: ["rehearse", "drill"],

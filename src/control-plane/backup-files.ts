@@ -52,6 +52,8 @@ export interface NodeFiles extends FilePlan {
   readonly settings?: readonly string[];
   /** What could not be compared or delivered. Each entry is a clause. */
   readonly unchecked?: readonly string[];
+  /** Identifies the node's current content of the `replaced` files. Set in a restore of files alone. */
+  readonly replacedDigest?: string;
   /** Undefined if there is nothing to write. */
   readonly delivery?: Delivery | undefined;
   /** The files of CAs that would stay on the node, although the restored cluster has other CAs. */
@@ -79,6 +81,11 @@ function isCaKey({ etcdCas }: FilePlan, path: string): boolean {
 
 export function isCaCertificate({ etcdCas }: FilePlan, path: string): boolean {
   return isCaCertificatePath(path) || etcdCas?.certificates.includes(path) === true;
+}
+
+/** Checks whether all control-plane nodes share the file: a CA's certificate or key, or the service account key pair. */
+export function isAuthority(plan: FilePlan, path: string): boolean {
+  return isCaKey(plan, path) || isCaCertificate(plan, path) || /\/sa\.(key|pub)$/.test(path);
 }
 
 /** Checks whether a CA is replaced. A node may have only the CA's certificate. */

@@ -135,7 +135,7 @@ export const controlPlaneReasons = {
     meaning:
       "A declared CA, key or encryption configuration is missing or damaged, and `up` has no copy that is safe to use.",
     cause: "No other node or readable backup has the declared version, or the key was rotated after the last capture.",
-    act: "For encrypted backups, set `QUORATE_AGE_IDENTITY_FILE` and run `quorate up`. After a rotation, put the current file back and run `quorate capture --update`. If a backup was taken after the rotation, `quorate restore-pki -n NODE --backup ID --path PATH` restores the file from it.",
+    act: "For encrypted backups, set `QUORATE_AGE_IDENTITY_FILE` and run `quorate up`. After a rotation, put the current file back and run `quorate capture --update`. If a backup was taken after the rotation, `quorate restore ID --files-only --path NODE:PATH` restores the file from it.",
     avoid:
       "Do not restart an API server whose encryption configuration is lost: it can still read the Secrets, so export them first. An older configuration cannot read what a newer key encrypted.",
   },
@@ -155,14 +155,14 @@ export const controlPlaneReasons = {
   "certificates-lost": {
     meaning: "A control-plane node has no CA, and no other reachable control-plane node has the cluster's CA.",
     cause: "Every control-plane node, or the only one, lost its disk.",
-    act: "Bring another control-plane node back. If there is none, restore the certificates and keys from a backup with `quorate restore-pki`. Then run `quorate up` again.",
+    act: "Bring another control-plane node back. If there is none, restore the certificates and keys from a backup with `quorate restore --files-only`.",
     avoid: "Do not let kubeadm create a new CA. The workers and your users' kubeconfigs trust the old CA.",
   },
   "certificates-disputed": {
     meaning:
       "One control-plane node has a different CA. Quorate replaces it only if two other nodes agree on the CA certificate and key.",
     cause: "`kubeadm init` was run on a reinstalled machine, and only one other control-plane node is reachable.",
-    act: "Make a third control-plane node reachable. Or run `quorate restore-pki` with `--replace-authorities` for the node that has the wrong CAs. This command restores the CAs from a backup.",
+    act: "Make a third control-plane node reachable. Or restore the CAs from a backup with `quorate restore --files-only --replace-authorities`.",
     avoid:
       "Do not assume that a node has the right CA because its control plane is running. A new, empty cluster also looks healthy.",
   },
@@ -176,7 +176,7 @@ export const controlPlaneReasons = {
     meaning:
       "A CA on the node is not the cluster's earlier CA. Quorate signs nothing with it, and changes neither the node nor etcd.",
     cause: "The certificate directory was removed and kubeadm created new CAs, or a CA was rotated on purpose.",
-    act: "Put the old CA back from a backup that is older than the change. In the project, run `quorate restore-pki --replace-authorities -n NODE`, with `--identity` or `--passphrase-file` if the backup is encrypted. Then run `quorate up`, which signs the node's certificates again if they or `certificates` are declared. If etcd's data is lost too, run `quorate restore --files replace` instead. If the change was deliberate, accept the printed risk.",
+    act: "Put the old CA back from a backup that is older than the change. In the project, run `quorate restore --files-only --replace-authorities`, with `--identity` or `--passphrase-file` if the backup is encrypted. It also signs the node's certificates again if they or `certificates` are declared. If etcd's data is lost too, run `quorate restore --files replace` instead. If the change was deliberate, accept the printed risk.",
     avoid: "Do not renew the kubeconfigs with an accidental CA. The workers and your users trust only the old CA.",
   },
   ...restoreReasons,

@@ -58,6 +58,13 @@ export const restoreReasons = {
     cause: "A member needs more than a start, such as a replacement.",
     act: "Run `quorate up`.",
   },
+  "restore-replaces-keys": {
+    meaning:
+      "`quorate restore --files-only --replace-authorities` would replace CAs or service account keys on a node.",
+    cause: "The node's keys were generated again after the backup, by accident or on purpose.",
+    act: "If it was an accident, accept the printed risk. The old files are archived on the node.",
+    avoid: "Do not undo a deliberate rotation: clients that already trust only the new keys would be locked out.",
+  },
   "restore-without-copy": {
     meaning: "A rollback is refused, because no snapshot of the running cluster could be saved first.",
     cause: "No member sent a snapshot, or your machine has no space for it.",

@@ -70,10 +70,10 @@ export const nextActionSchema = z.discriminatedUnion("kind", [
     .object({
       kind: z.literal("restore-pki"),
       node,
-      paths: z.array(z.string()).readonly().optional().describe("The values of `--path`."),
+      paths: z.array(z.string()).readonly().optional().describe("The node's files, for `--path`."),
       replaceAuthorities: z.boolean().optional().describe("If true, pass `--replace-authorities`."),
     })
-    .describe("Run `quorate restore-pki` for the node, then `quorate up`."),
+    .describe("Restore the node's keys from a backup with `quorate restore --files-only`."),
   z
     .object({ kind: z.literal("accept"), ids: z.array(z.string()).readonly().describe("The IDs of the risks.") })
     .describe("Run the same command with `--accept` for each ID, or add the IDs to `accept`."),
@@ -105,7 +105,7 @@ export function commandWords(action: CommandAction): readonly string[] {
     case "restore-pki": {
       const { node, paths = [], replaceAuthorities } = action;
       const replace = replaceAuthorities === true ? ["--replace-authorities"] : [];
-      return ["restore-pki", ...replace, "-n", node, ...paths.flatMap((path) => ["--path", path])];
+      return ["restore", "--files-only", ...replace, ...paths.flatMap((path) => ["--path", `${node}:${path}`])];
     }
   }
 }

@@ -41,4 +41,10 @@ export const restoreFilesSchema = z
   })
   .meta({ id: "EtcdRestoreFiles", description: "The certificates, keys and settings that belong to a snapshot." });
 
-export type RestoreFiles = Readonly<z.infer<typeof restoreFilesSchema>>;
+/** What `quorate restore --files-only` requests. A declared restore has no selection. */
+export const filesOnlySchema = restoreFilesSchema.extend({
+  paths: z.record(z.string(), z.array(z.string())).optional().describe("Node name -> the paths to restore."),
+  replaceAuthorities: z.boolean().optional(),
+});
+
+export type RestoreFiles = Readonly<z.infer<typeof filesOnlySchema>>;

@@ -1,11 +1,17 @@
 // Simulates the files that a restore takes from a backup: their comparison with a node, and what follows once a step has written files.
 
-import { type ArchiveListing, deliveredPaths, planFiles, writtenSince } from "../backup/plan/restore-files";
+import {
+  type ArchiveListing,
+  deliveredPaths,
+  type FileSelection,
+  planFiles,
+  selectFiles,
+  writtenSince,
+} from "../backup/plan/restore-files";
 import { type BackupFiles, isCaCertificate, type NodeFiles } from "../control-plane/backup-files";
 import type { History } from "../control-plane/plan/history";
 import type { RestoreFiles } from "../etcd/restore-files";
 import type { DeclaredFiles } from "../nodes/files/declaration";
-import { entryFor } from "../nodes/plan/file-drift";
 import type { NodeStep } from "../nodes/steps";
 import { filesToCopy } from "../nodes/steps/copy-authorities";
 import { fileAt, putFile } from "../nodes/world/disk";
@@ -62,7 +68,7 @@ export function remainingFiles(world: World, compared: BackupFiles | undefined):
   return { backupFiles: { ...compared, nodes } };
 }
 
-export interface FileRequest {
+export interface FileRequest extends Omit<FileSelection, "declared"> {
   readonly backup: StoredBackup;
   readonly mode: RestoreFiles["mode"];
   /** Set in a restore of files alone, which leaves the node's declared files to the plan. */
@@ -83,9 +89,9 @@ export function compareWithBackup(world: World, node: string, request: FileReque
   const onNode = listingOf(own, (path) => fileAt(world, node, path).changedAtSeconds ?? 0);
   const kept = planFiles(paths, inBackup, onNode, "missing");
   const otherCas = kept.kept.filter((path) => isCaCertificate(kept, path));
-  const all =
-    mode === "replace" && (!isRestored || otherCas.length > 0) ? planFiles(paths, inBackup, onNode, mode) : kept;
-  const plan = { ...all, missing: all.missing.filter((path) => entryFor(declared ?? {}, path) === undefined) };
+  const all = planFiles(paths, inBackup, onNode, "replace");
+  const whole = mode === "replace" && (!isRestored || otherCas.length > 0) ? all : kept;
+  const plan = declared === undefined ? whole : selectFiles(all, { ...request, declared });
   const config = archived[encryptionFile];
   const finalKeys = keysIn((plan.kept.includes(encryptionFile) ? undefined : config) ?? own[encryptionFile] ?? {});
   const delivered = deliveredPaths(plan, inBackup);

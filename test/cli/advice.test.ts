@@ -67,7 +67,7 @@ describe("the advice in the sources", () => {
   });
 
   it("can offer --accept for each command that asks for a consent", () => {
-    const commands = ["up", "restore", "undo RUN", "restore-pki -n cp-0", "backup create"];
+    const commands = ["up", "restore", "undo RUN", "backup create"];
     expect(commands.flatMap((name) => parseErrorOf({ text: `${name} --accept ${id}`, isWhole: true }) ?? [])).to.eql(
       [],
     );

@@ -29,6 +29,7 @@ export const removals: readonly { readonly facts: RegExp; readonly step: string 
       /^(config backup |(input|output) ControlPlaneBackup |export (ControlPlaneBackup\w+|BackupNode\w*|NewestBackup)$)/,
     step: "#replace-a-backup-stack",
   },
+  { facts: /^command restore-pki\b/, step: "#replace-restore-pki" },
 ];
 
 function linesOf(file: string): readonly string[] {

@@ -33,8 +33,7 @@ describe("advice", () => {
       advice`set ${configKey("certificates", "{}")}, then run ${quorate("up", "--node", "a b")}`,
       setKey("etcd.acceptCluster", "12e4@1"),
       advice`run ${commandFor(restoreNewestBackup)}${inProject(advice`, or ${quorate("preview")}`)}`,
-      advice`run ${quorate("restore-pki", "-n", "cp-0")}`,
-      advice`run ${quorate("restore-pki", "-n", "cp-0=HOST", "--backup", "DIR")}`,
+      advice`run ${quorate("restore", "--files-only")}`,
       advice`add this under ${bareKey("etcd")} in ${declarationFile}${settingsBelow(choices)}; then wait`,
     ];
     for (const reader of [{}, { isHandWritten: true }, withoutProject])

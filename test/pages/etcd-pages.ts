@@ -162,7 +162,12 @@ export const etcdPages: readonly Readonly<Record<string, readonly TypedRow<EtcdR
     ],
     "docs/how-to/backup-stores.md": [{ types: "quorate backup verify --store s3://", before: copyStoreToS3 }],
     "docs/how-to/keys.md": [
-      { types: "quorate restore-pki -s prod", before: loseCertificate, shows: /: restored from the backup of / },
+      {
+        types: "quorate restore -s prod --identity backup-key.txt --files-only",
+        before: loseCertificate,
+        fills: () => ({ "/etc/kubernetes/pki": "/etc/ssl/etcd" }),
+        shows: /put back 1 missing file/,
+      },
     ],
     "docs/how-to/restore.md": [
       {

@@ -197,11 +197,10 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
   ],
   "docs/how-to/keys.md": [
     {
-      types: "quorate restore-pki -n cp-1=",
-      before: loseNode(1),
-      shows: /: restored from the backup of /,
+      types: "quorate restore -s prod --identity backup-key.txt --files-only --path cp-1:",
+      before: onNode(1, "rm /etc/kubernetes/pki/sa.key"),
+      shows: /cp-1: put back 1 missing file/,
     },
-    { types: "quorate restore-pki -n cp-1=", shows: /: restored from the backup of / },
   ],
   "docs/how-to/second-operator.md": [
     { types: "mkdir -p /srv/quorate-state" },

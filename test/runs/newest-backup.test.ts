@@ -53,7 +53,7 @@ describe("observeBackups", () => {
     const folder = await store(5);
     const withNewCas = injectFault(world, { kind: "authorities-made-anew", node: "cp-0" });
     const { notes } = await observeBackups(directory, observe(withNewCas), nowMs);
-    expect(String(notes[0]?.nextStep)).to.contain(`--backup ${folder} --replace-authorities`);
+    expect(String(notes[0]?.nextStep)).to.contain(`restore ${folder} --files-only --replace-authorities`);
   });
 });
 

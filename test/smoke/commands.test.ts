@@ -134,11 +134,6 @@ describe("quorate", function () {
   smoke("backup verify", "reads the newest backup", shows("--identity key.txt", /The backup is intact/));
   smoke("backup diff", "names a deleted object", shows("./old.db ./new.db", /web/));
   smoke("backup schedule", "prints a timer", shows("", /OnCalendar=/));
-  smoke(
-    "restore-pki",
-    "prints its commands",
-    shows("-n cp-0 --identity key.txt --preview-only", /cp-0: read the archive/),
-  );
   smoke("salvage", "writes a snapshot from a member's files", async (run) => {
     writeMember(at("member-copy"), recordedMember(), {});
     await run("member-copy --output salvaged.db");

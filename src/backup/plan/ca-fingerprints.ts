@@ -62,15 +62,7 @@ export function findBackupCaMismatches(
       .map(({ path }) => path);
     if (paths.length === 0) return [];
     const passphrase = record.isEncrypted ? ["--passphrase-file", "FILE"] : [];
-    const restore = quorate(
-      "restore-pki",
-      "-n",
-      `${node}=HOST`,
-      "--backup",
-      folder,
-      ...passphrase,
-      "--replace-authorities",
-    );
+    const restore = quorate("restore", folder, "--files-only", "--replace-authorities", ...passphrase);
     return [
       {
         kind: "backup-ca-differs",

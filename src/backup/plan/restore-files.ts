@@ -2,7 +2,10 @@
 // renewed its certificates or changed its settings since the backup.
 
 import { posix } from "node:path";
-import type { Delivery, FilePlan } from "../../control-plane/backup-files";
+import { idOf } from "../../certificates/pem";
+import { type Delivery, type FilePlan, isAuthority, isCaCertificate } from "../../control-plane/backup-files";
+import type { DeclaredFiles } from "../../nodes/files/declaration";
+import { entryFor } from "../../nodes/plan/file-drift";
 
 /** An entry of an archive. Two entries are equal if they have the same `kind` and `content`. */
 export interface ArchiveEntry {
@@ -50,6 +53,40 @@ export function planFiles(
     replaced: differing.filter(isReplaced),
     kept: differing.filter((path) => !isReplaced(path)),
   };
+}
+
+export function isWithin(path: string, roots: readonly string[]): boolean {
+  return roots.some((root) => root === "/" || `${path}/`.startsWith(`${root}/`));
+}
+
+/** What a restore of files alone may write to one node. */
+export interface FileSelection {
+  readonly declared: DeclaredFiles;
+  /** The files and directories that the operator has named. Default: every file that the declaration does not cover. */
+  readonly paths?: readonly string[] | undefined;
+  readonly replaceAuthorities?: boolean | undefined;
+}
+
+/** Narrows a plan of the mode "replace" to a restore of files alone, which replaces only the CAs, and only on request. */
+export function selectFiles(plan: FilePlan, { declared, paths, replaceAuthorities = false }: FileSelection): FilePlan {
+  // A named file needs the links that lead to it.
+  const isNamed = (path: string) => paths?.some((named) => isWithin(path, [named]) || isWithin(named, [path]));
+  const isReplaced = (path: string) => replaceAuthorities && isAuthority(plan, path) && isNamed(path) !== false;
+  const isWanted = (path: string) => isNamed(path) ?? (isReplaced(path) || entryFor(declared, path) === undefined);
+  // Keys go first. If the step is interrupted, the node still has a wrong certificate, and `preview` reports that.
+  const certificatesLast = (a: string, b: string) =>
+    Number(isCaCertificate(plan, a)) - Number(isCaCertificate(plan, b));
+  return {
+    ...plan,
+    missing: plan.missing.filter(isWanted),
+    replaced: plan.replaced.filter(isReplaced).toSorted(certificatesLast),
+    kept: [...plan.kept, ...plan.replaced.filter((path) => !isReplaced(path))].toSorted(),
+  };
+}
+
+/** Identifies the node's content of these files. */
+export function digestOfFiles(paths: readonly string[], onNode: ArchiveListing): string {
+  return idOf(Buffer.from(JSON.stringify(paths.map((path) => [path, onNode.get(path)?.content]))));
 }
 
 /** Returns the absolute target if the path is a symbolic link. */

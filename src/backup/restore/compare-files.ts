@@ -7,7 +7,7 @@ import { identifyKeyFile, keyIdsIn } from "../../certificates/key-material";
 import { usualKeyPaths } from "../../certificates/key-paths";
 import { sharesFingerprint } from "../../certificates/observation";
 import { idOf } from "../../certificates/pem";
-import { isCaCertificate, keptCaKeys, type NodeFiles } from "../../control-plane/backup-files";
+import { type FilePlan, isCaCertificate, keptCaKeys, type NodeFiles } from "../../control-plane/backup-files";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { flaggedPath } from "../../control-plane/plan/certificates/declared-credentials";
@@ -16,10 +16,17 @@ import type { RestoreFiles } from "../../etcd/restore-files";
 import { encryptionFlag } from "../../nodes/encryption";
 import type { LastApplied } from "../../nodes/live-change";
 import type { NodeObservation } from "../../nodes/observation";
-import { entryFor } from "../../nodes/plan/file-drift";
 import { type EncryptionKeys, isEncryptionConfig, keyStatus, parseEncryptionConfig } from "../../objects/encryption";
 import { etcdFilesOf } from "../plan/etcd-files";
-import { deliveredPaths, planFiles, restorablePaths, writtenSince } from "../plan/restore-files";
+import {
+  deliveredPaths,
+  digestOfFiles,
+  isWithin,
+  planFiles,
+  restorablePaths,
+  selectFiles,
+  writtenSince,
+} from "../plan/restore-files";
 import {
   compareSettings,
   contradicts,
@@ -62,11 +69,12 @@ const noArchive: Archive = { listing: new Map(), contents: new Map() };
  * @throws RecoveryError "input" if the backup's archive is damaged.
  */
 export async function compareNode(
-  { controlPlane, files: { archives, mode, takenAt }, readNeeds, lastApplied, observations = [] }: FileRequest,
+  { controlPlane, files: requested, readNeeds, lastApplied, observations = [] }: FileRequest,
   nodes: Pick<NodeAccess, "collect">,
   node: string,
   isRestored = false,
 ): Promise<NodeComparison | string> {
+  const { archives, mode, takenAt, replaceAuthorities } = requested;
   const { manifestDirectory } = controlPlane;
   const declaration = controlPlane.nodes[node];
   const { staticPods = {}, files: declared = {} } = declaration ?? {};
@@ -97,9 +105,27 @@ export async function compareNode(
   const otherCas = [...kept.kept.filter(isOtherCa), ...keptCaKeys(kept)];
   // The restore may have renewed the backup's certificates since it wrote them.
   const replaces = mode === "replace" && (!isRestored || otherCas.length > 0);
-  const all = replaces ? { ...planFiles(paths, backup.listing, own.listing, mode), etcdCas } : kept;
-  const missing = all.missing.filter((path) => readNeeds !== undefined || entryFor(declared, path) === undefined);
-  const plan = { ...all, missing };
+  const all = { ...planFiles(paths, backup.listing, own.listing, "replace"), etcdCas };
+  const named = requested.paths?.[node];
+  let plan: FilePlan = replaces ? all : kept;
+  if (readNeeds === undefined) {
+    // A CA that was renewed with its key since the backup stays.
+    const isRenewed = (path: string) => isCaCertificate(kept, path) && sharesKey(backup, own, path);
+    const linkTargets = withLinkTargets(
+      backup.contents,
+      [...backup.contents.keys()].filter((path) => isWithin(path, named ?? [])),
+    );
+    plan = selectFiles(
+      {
+        ...all,
+        replaced: all.replaced.filter((path) => !isRenewed(path)),
+        kept: [...all.kept, ...all.replaced.filter(isRenewed)],
+      },
+      { declared, replaceAuthorities, paths: named && [...named, ...linkTargets] },
+    );
+  }
+  // The operator has chosen these files. The plan then repairs the certificates that do not fit them.
+  const isChosen = named !== undefined || replaceAuthorities === true;
   const final = withKeptFiles(backup.contents, own.contents, plan.kept);
   const finalAt = (path: string | undefined) => path && (final.get(path) ?? linked.contents.get(path));
 
@@ -150,7 +176,8 @@ export async function compareNode(
     ...knownFields({
       lender: archive?.lender,
       encryption: config && describeConfig(config),
-      certificates: archive && finalCertificates(final, plan.replaced),
+      certificates: archive && !isChosen ? finalCertificates(final, plan.replaced) : undefined,
+      replacedDigest: replaceAuthorities ? digestOfFiles(plan.replaced, own.listing) : undefined,
     }),
   };
   const authorities = [...backup.contents]
@@ -173,9 +200,16 @@ function sha256Of(content: Buffer): string {
   return idOf(content).replace("sha256:", "");
 }
 
+function keyIdsAt({ contents }: Archive, path: string): readonly string[] {
+  return keyIdsIn("certificate", String(contents.get(path) ?? ""));
+}
+
+function sharesKey(left: Archive, right: Archive, path: string): boolean {
+  return sharesFingerprint(keyIdsAt(left, path), keyIdsAt(right, path));
+}
+
 function areOtherKeys(left: Archive, right: Archive, path: string): boolean {
-  const idsIn = ({ contents }: Archive) => keyIdsIn("certificate", String(contents.get(path) ?? ""));
-  return idsIn(left).length > 0 && idsIn(right).length > 0 && !sharesFingerprint(idsIn(left), idsIn(right));
+  return [left, right].every((archive) => keyIdsAt(archive, path).length > 0) && !sharesKey(left, right, path);
 }
 
 /** Returns every path under which the archive has one of these files. A file shares its buffer with the links that lead to it. */

@@ -20,7 +20,7 @@ export const certificateDamaged: Cause = {
   explanation: {
     meaning: "A program exits, because a certificate or key file is empty or is not valid PEM.",
     cause: "A power failure or a full disk interrupted a write, or the file was edited.",
-    act: "Restore the file from a backup (`quorate restore-pki`). The kubelet creates a new serving certificate if you move `kubelet.crt` and `kubelet.key` aside.",
+    act: "Move the file aside, and restore it from a backup (`quorate restore --files-only --path FILE`). The kubelet creates a new serving certificate if you move `kubelet.crt` and `kubelet.key` aside.",
     avoid: "Do not generate a new CA or a new `sa.key`: the cluster's certificates and tokens depend on them.",
   },
   find: (node) => [...findInKubelet(node), ...findInServers(node)],
@@ -78,7 +78,7 @@ function findInServers(node: NodeFacts): readonly CauseFinding[] {
 /** The keys that all control-plane nodes share. They cannot be generated again. */
 const sharedFile = /(\/sa\.(key|pub)|ca\.(crt|key))$/;
 
-/** Returns the action of {@link restoreAdvice}, if its only command is `restore-pki`. */
+/** Returns the action of {@link restoreAdvice}, if its only command is the restore. */
 export function restoreActions(node: string, path: string): Pick<CauseFinding, "nextActions"> {
   return sharedFile.test(path) ? { nextActions: [{ kind: "restore-pki", node, paths: [path] }] } : {};
 }
@@ -89,9 +89,14 @@ export function restoreAdvice(path: string): Advice {
   if (kubeconfig !== undefined)
     return `move what is left of ${path} aside, then run \`kubeadm init phase kubeconfig ${kubeconfig}\` (with --config if the API server does not use the default address)`;
   if (sharedFile.test(path))
-    return advice`copy ${path} from another control-plane node, where it is the same, or restore it with ${quorate("restore-pki")}; do not generate a new one`;
+    return advice`copy ${path} from another control-plane node, where it is the same, or move what is left of it aside and restore it with ${restorePaths(path)}; do not generate a new one`;
   const name = kubeadmNameOf(path.replace(/\.key$/, ".crt"));
   if (name === undefined) return `restore ${path} from a backup`;
   const pair = path.replace(/\.(crt|key)$/, "");
-  return advice`restore ${path} with ${quorate("restore-pki")}; or move what is left of ${pair}.crt and ${pair}.key aside, and run \`kubeadm init phase certs ${name} --config FILE\` with the cluster's configuration`;
+  return advice`move what is left of ${pair}.crt and ${pair}.key aside; then restore them with ${restorePaths(`${pair}.crt`, `${pair}.key`)}, or run \`kubeadm init phase certs ${name} --config FILE\` with the cluster's configuration`;
+}
+
+/** Only missing files are written, so the command needs no node. */
+function restorePaths(...paths: readonly string[]): Advice {
+  return quorate("restore", "--files-only", ...paths.flatMap((path) => ["--path", path]));
 }

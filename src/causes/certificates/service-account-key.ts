@@ -50,7 +50,7 @@ export const serviceAccountKeyMismatch: Cause = {
         about: "kube-apiserver",
         path,
         cause: `${path} does not match ${own.paths.join(" or ")}, so the API server rejects the service account tokens that it signs`,
-        nextStep: advice`restore the file that was changed from a backup (${quorate("restore-pki")}), or run ${derive} and pass that file as one more --service-account-key-file; ${restart}, and restart the pods that are still rejected`,
+        nextStep: advice`restore the file that was changed from a backup (${quorate("restore", "--files-only", "--replace-authorities")}), or run ${derive} and pass that file as one more --service-account-key-file; ${restart}, and restart the pods that are still rejected`,
       },
     ];
   },

@@ -18,7 +18,7 @@ export const fileMissing: Cause = {
     meaning: "A program exits, because a file named in its manifest is missing, empty or unusable.",
     cause:
       "The path in the manifest is wrong, a volume mounts the wrong directory, or the file was deleted. The finding shows both the path in the pod and the path on the node.",
-    act: "Fix the path, or restore the file from a backup (`quorate restore-pki`), or regenerate it with `kubeadm init phase certs` or `kubeadm init phase kubeconfig`.",
+    act: "Fix the path, or restore the file from a backup (`quorate restore --files-only --path FILE`), or regenerate it with `kubeadm init phase certs` or `kubeadm init phase kubeconfig`.",
     avoid: "Do not create an empty file in its place: the program would only fail with a different error.",
   },
   find: (node) => {

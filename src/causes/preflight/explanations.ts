@@ -35,7 +35,7 @@ export const preflightExplanations = {
   "file-gone": {
     meaning: "A file that a component reads at its start no longer exists. The running process has it in memory.",
     cause: "The file was deleted or moved after the component started.",
-    act: "Restore the file from a backup (`quorate restore-pki`) or another node, or correct the path.",
+    act: "Restore the file from a backup (`quorate restore --files-only --path FILE`) or another node, or correct the path.",
     avoid: "Do not restart the component or the node before the file is back.",
   },
   "file-not-persistent": {

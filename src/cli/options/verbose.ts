@@ -20,7 +20,6 @@ const verboseCommands = new Set([
   "refresh",
   "rehearse",
   "restore",
-  "restore-pki",
   "runbook",
   "trust",
   "undelete",

@@ -14,11 +14,7 @@ export function fileLines({ nodes, warnings }: FileComparison): readonly string[
     return paths.length === 0 ? [] : [heading, ...lines];
   };
   const lines = nodes.flatMap(({ node, missing, replaced, kept, lender }) => [
-    ...(lender === undefined
-      ? []
-      : [
-          `${node}: has no files in the backup, so it gets the shared files of ${lender.node}, and certificates of its own`,
-        ]),
+    ...(lender === undefined ? [] : [`${node}: gets the shared files of ${lender.node}, and certificates of its own`]),
     ...section(`${node}: put back ${countText(missing.length, "missing file")}`, missing),
     ...section(`${node}: archive and replace ${countText(replaced.length, "file")}`, replaced),
     ...section(

@@ -6,7 +6,7 @@ import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { withSite } from "../backup/site";
 import { withSourceOptions } from "../backup/source-options";
-import { type CommandContext, locate, runCommand } from "../context";
+import { type CommandContext, collect, locate, runCommand } from "../context";
 import { acceptOption } from "../options/accept";
 import { withDetailsOption } from "../options/details";
 import { hasNodeOptions, withNodes } from "../options/nodes";
@@ -24,6 +24,7 @@ Example:
   quorate restore --stack prod --identity backup-key.txt
   quorate restore --stack prod --identity backup-key.txt --at 14:02 --roll-back
   quorate restore --stack prod --survivor cp-0
+  quorate restore --stack prod --identity backup-key.txt --files-only --path cp-1:/etc/kubernetes/pki
   quorate restore --snapshot etcd.db.gz -n cp-0=root@10.0.0.10`;
 
 export function register(parent: Command, context: CommandContext): void {
@@ -60,6 +61,14 @@ export function register(parent: Command, context: CommandContext): void {
       ).choices(["declared", "backup"]),
     )
     .option("--files-only", "put back the files that the nodes lack, and keep etcd's data")
+    .option(
+      "--path <[node:]path>",
+      "with --files-only: only this file or directory, on one node or all (repeatable)",
+      collect,
+      [],
+    )
+    .option("--from <node>", "with --files-only: take the files that nodes share from this node's archive")
+    .option("--replace-authorities", "with --files-only: also replace CAs and service account keys that differ")
     .option("--preview-only", "show what the restore would do and exit")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("-j, --json", "print the result as JSON; requires --yes or --preview-only")
@@ -116,7 +125,12 @@ function checkCombination({ backup, at, survivor, ...options }: RestoreOptions):
     (survivor !== undefined || options.rollBack === true || options.files !== "missing")
   )
     throw inputError("--files-only cannot be combined with --survivor, --roll-back or --files", {
-      hint: advice`--files-only writes only missing files; to replace a node's CAs, run ${quorate("restore-pki", "--replace-authorities", "-n", "NODE")}`,
+      hint: "--files-only writes only missing files; to replace the CAs too, add --replace-authorities",
+    });
+  const selects = (options.path?.[0] ?? options.from ?? options.replaceAuthorities) !== undefined;
+  if (selects && (options.filesOnly !== true || (at ?? snapshot) !== undefined))
+    throw inputError("--path, --from and --replace-authorities need --files-only and a backup", {
+      hint: "add --files-only, and name a backup or no source",
     });
   if (options.filesOnly === true && (finish ?? goBack) !== undefined)
     throw inputError("--files-only cannot be combined with --finish or --go-back", { hint: "remove one of them" });

@@ -121,7 +121,6 @@ const restoreSources = ["--store", "--snapshot", "--survivor", "--data-dir", "--
 function needOf(words: readonly string[]): "nothing" | "nodes" | "project" {
   const [name = ""] = words;
   if (words.includes("--help") || ["explain", "salvage", "init", "drill"].includes(name)) return "nothing";
-  if (name === "restore-pki" && words.includes("--backup")) return "nothing";
   return ["doctor", "restore"].includes(name) ? "nodes" : "project";
 }
 

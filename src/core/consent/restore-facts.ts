@@ -17,7 +17,7 @@ export interface RestoreRiskFacts {
   "foreign-source": { readonly source: string };
   "unsealed-backup": { readonly source: string };
   "drop-settings": { readonly source: string; readonly settings: readonly string[] };
-  "replace-files": { readonly source: string };
+  "replace-files": { readonly source: string; readonly replacedDigest?: string | undefined };
   "unchecked-files": { readonly source: string };
   "disable-etcd-auth": { readonly source: string };
 }
@@ -40,7 +40,6 @@ export interface RestoreConsents {
   readonly acceptRevision?: number | undefined;
   readonly otherCluster?: boolean | undefined;
   readonly unsealed?: boolean | undefined;
-  readonly replaceAuthorities?: boolean | undefined;
   readonly disableEtcdAuth?: boolean | undefined;
   readonly files?: string | undefined;
   readonly settings?: string | undefined;

@@ -85,11 +85,10 @@ export const restoreRows: { readonly [Kind in keyof RestoreRiskFacts]: Row<Kind>
     ],
   },
   "replace-files": {
-    meaning: "A backup's CAs, keys or settings replace those on a node. Only these flags and keys request that.",
-    facts: "the backup",
+    meaning: "A backup's CAs, keys or settings replace those on a node. `restore --files-only --replace-authorities` asks for this ID.",
+    facts: "the backup; for `--replace-authorities`, also the files that the node has",
     outage: ofData,
     aliases: [
-      alias("--replace-authorities", "the CAs of one node", (given) => given.replaceAuthorities),
       alias("--files replace", "all", (given) => given.isCommand && given.files === "replace"),
       alias("etcd.restore.source.files.mode", "all", (given) => given.files === "replace"),
     ],

@@ -22,7 +22,7 @@ import { type IdentityOptions, readIdentities } from "./identity";
 import { parsePoint } from "./point";
 
 export interface ConsentOptions
-  extends Pick<RestoreConsents, "otherCluster" | "unsealed" | "replaceAuthorities" | "disableEtcdAuth" | "files"> {
+  extends Pick<RestoreConsents, "otherCluster" | "unsealed" | "disableEtcdAuth" | "files"> {
   readonly accept?: readonly string[] | undefined;
   /** Set by a command that takes --accept and lists its accepted risks. */
   readonly consents?: CommandConsents | undefined;

@@ -16,7 +16,7 @@ import type { JsonValue } from "../../core/json";
 import type { PlannedStep } from "../../core/planned-step";
 import { probeTimeoutSchema } from "../../core/probe-timeout";
 import { etcdRestoreSchema } from "../../etcd/declaration";
-import { restoreFilesSchema } from "../../etcd/restore-files";
+import { filesOnlySchema } from "../../etcd/restore-files";
 import type { RunEntry } from "../../reports/run-record";
 import { maskEntry } from "./secrets";
 
@@ -54,7 +54,7 @@ const runOrderSchema = z.object({
     .object({
       controlPlane: z.string(),
       restore: etcdRestoreSchema.optional(),
-      files: restoreFilesSchema.optional(),
+      files: filesOnlySchema.optional(),
       nodeOptions: z.string().optional(),
     })
     .optional()

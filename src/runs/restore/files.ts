@@ -2,7 +2,7 @@
 
 import type { SettingDifference } from "../../backup/plan/restore-settings";
 import { compareNode } from "../../backup/restore/compare-files";
-import { fetchArchives } from "../../backup/restore/source-backup";
+import { fetchArchives, type SourceBackup } from "../../backup/restore/source-backup";
 import { needsOf, type SnapshotNeeds } from "../../backup/snapshot/needs";
 import type { NodeFiles } from "../../control-plane/backup-files";
 import { countText } from "../../core/count";
@@ -10,6 +10,7 @@ import { knownFields } from "../../core/known-fields";
 import type { RestoreFiles } from "../../etcd/restore-files";
 import type { NodeObservation } from "../../nodes/observation";
 import { type EncryptionKeys, keyStatus } from "../../objects/encryption";
+import { selectedPaths } from "./files-source";
 import type { RestoreSession } from "./session";
 import type { SnapshotData } from "./source";
 
@@ -55,9 +56,14 @@ export async function compareFiles(
   const reachable = observations
     .filter(({ kind, node }) => kind === "observed" && node in site.controlPlane.nodes)
     .map(({ node }) => node);
-  const archives =
-    backup === undefined ? {} : await fetchArchives(site.controlPlane, session.directory, backup, options.filesOnly);
-  const declared = { archives, mode: options.files, ...knownFields({ takenAt: backup?.takenAt }) };
+  const paths = selectedPaths(session);
+  const archives = backup === undefined ? {} : await fetchSelected(session, backup, paths);
+  const { replaceAuthorities } = options;
+  const declared = {
+    archives,
+    mode: options.files,
+    ...knownFields({ takenAt: backup?.takenAt, paths, replaceAuthorities }),
+  };
   let needs: SnapshotNeeds | undefined;
   const readNeeds = (): SnapshotNeeds => {
     needs ??= needsOf(keys, etcd.keyPrefix);
@@ -73,7 +79,10 @@ export async function compareFiles(
   const compared = await Promise.all(reachable.map((node) => compareNode(request, session.nodes, node, isRestored)));
   const found = compared.filter((node) => typeof node !== "string");
   const encrypted = needs?.encrypted ?? [];
-  const unarchived = backup === undefined ? [] : reachable.filter((node) => archives[node] === undefined);
+  const unarchived =
+    backup === undefined
+      ? []
+      : reachable.filter((node) => archives[node] === undefined && (paths === undefined || node in paths));
   const used = Object.entries(archives).map(([node, { from }]) => from ?? node);
   const unused = options.filesOnly === true ? undefined : backup?.nodes.filter((node) => !used.includes(node));
   const lenders = found.flatMap(({ files }) => files.lender ?? []);
@@ -99,4 +108,20 @@ export async function compareFiles(
         .map(({ prefix, values }) => `${countText(values, "value")} can be read only with the KMS key for ${prefix}.`),
     ],
   };
+}
+
+/** Downloads the archives of the nodes that have selected paths, or of all nodes. With --from, they all borrow one node's. */
+async function fetchSelected(
+  { site: { controlPlane }, directory, options: { from, filesOnly } }: RestoreSession,
+  backup: SourceBackup,
+  paths: RestoreFiles["paths"],
+): Promise<RestoreFiles["archives"]> {
+  const all = from === undefined ? backup.nodes : Object.keys(controlPlane.nodes);
+  const nodes = all.filter((node) => paths === undefined || node in paths);
+  const fetchArchive = (node: string, file: string) => backup.fetchArchive(from ?? node, file);
+  const archives = await fetchArchives(controlPlane, directory, { ...backup, nodes, fetchArchive }, filesOnly);
+  if (from === undefined) return archives;
+  return Object.fromEntries(
+    Object.entries(archives).map(([node, own]) => [node, node === from ? own : { ...own, from }]),
+  );
 }

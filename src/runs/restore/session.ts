@@ -27,6 +27,10 @@ export interface RestoreRequest extends SourceOptions {
   readonly rollBack?: boolean;
   readonly filesFrom?: string;
   readonly filesOnly?: boolean;
+  /** [NODE:]PATH */
+  readonly path?: readonly string[];
+  readonly from?: string;
+  readonly replaceAuthorities?: boolean;
   readonly files: FileMode;
   /** Set if the project was derived from the nodes. */
   readonly derived?: { readonly nodeOptions: string };

@@ -22,6 +22,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import { parseTime, zonedTimeText } from "../backup/point";
 import { dataSources, located, originText, parseSource } from "../backup/source";
 import { snapshotOfDirectory } from "./data-directory";
+import { chooseFilesSource } from "./files-source";
 import type { RestoreRequest, RestoreSession } from "./session";
 import { sessionConsents } from "./session";
 import { checkSource } from "./source-risks";
@@ -84,7 +85,7 @@ export async function openSource(
       hint: advice`select a stack with real nodes, or practice with ${quorate("drill", "lost-all-masters")}`,
     });
   const path = options.dataDir === undefined ? undefined : await snapshotOfDirectory(session, options.dataDir);
-  const request = path === undefined ? point : ({ kind: "path", path } as const);
+  const request = path === undefined ? await chooseFilesSource(session, point) : ({ kind: "path", path } as const);
   const opened = await openSnapshotData({ ...session, declared: site.controlPlane }, request);
   try {
     const observations = await observe();

@@ -1,10 +1,10 @@
-// Simulates what `quorate restore` and `quorate restore-pki` do before the repair loop: they open the newest backup and make the request.
+// Simulates what `quorate restore` does before the repair loop: it opens the newest backup and makes the request.
 
-import { pathsToRestore, restorePkiStep } from "../../backup/plan/restore-pki";
 import type { BackupFiles, NodeFiles } from "../../control-plane/backup-files";
 import type { ConvergeEvent } from "../../control-plane/converge/round";
 import { planLive } from "../../control-plane/doctor/live-plan";
 import { noHistory } from "../../control-plane/plan/propose/etcd";
+import { deliverStep } from "../../control-plane/plan/restore/propose";
 import { canRestartOldCluster } from "../../control-plane/plan/restore/recorded-data";
 import { hasRestoredData, withRestore } from "../../control-plane/plan/restore/request";
 import { findRestoreRecord } from "../../control-plane/plan/restore/unfinished";
@@ -21,7 +21,6 @@ import { contentSum, snapshotContent } from "../../etcd/world/new-ids";
 import type { RestoreRecord } from "../../nodes/restore-record";
 import { advance } from "../advance";
 import { compareWithBackup } from "../backup-files";
-import { archiveOf } from "../node-archive";
 import { unreachableReason } from "../power";
 import { type Subject, storeDirectory } from "../rehearsal/subject";
 import { runStep } from "../script";
@@ -131,18 +130,13 @@ export function offeredWay(site: Site, way: "finish" | "go-back"): RestoreAction
   return actions.filter((action) => action.kind === "restore").find(({ source }) => source.kind === way);
 }
 
-/** Returns the world after `restore-pki`, or undefined if the command would fail or change nothing. */
-export function restorePki(site: Site, { node, paths = [], replaceAuthorities }: RestorePkiAction): World | undefined {
+/** Returns the world after the node has got the chosen files of the newest backup, or undefined if there is nothing to write. */
+export function restorePki(site: Site, { node, paths, replaceAuthorities }: RestorePkiAction): World | undefined {
   const { world, controlPlane } = site;
-  const archive = world.backups?.map(({ archives }) => archives[node]).find((own) => own !== undefined);
-  if (archive === undefined) return undefined;
-  const selection = { paths, archiveDirectory: replaceAuthorities ? controlPlane.archiveDirectory : undefined };
-  const own = archiveOf(world, node).files;
-  const changed = Object.keys(archive.files)
-    .filter((file) => pathsToRestore(selection).some((path) => `${file}/`.startsWith(`${path}/`)))
-    .filter((file) => own[file]?.sha256 !== archive.files[file]?.sha256);
-  if (changed.length === 0 || (replaceAuthorities !== true && changed.some((file) => file in own))) return undefined;
-  const step = restorePkiStep({ ...selection, node, localFile: `${node}.tar.gz`, sha256: archive.sha256 });
-  const done = runStep(world, { ...step, paths: changed }, { holder: "operator", host: "laptop" });
-  return done.outcome?.kind === "done" ? advance(done.world, 1) : undefined;
+  const backup = world.backups?.find(({ archives }) => archives[node] !== undefined);
+  const selection = { declared: controlPlane.nodes[node]?.files ?? {}, paths, replaceAuthorities };
+  const files = backup && compareWithBackup(world, node, { ...selection, backup, mode: "missing", isRestored: false });
+  const [step] = files === undefined ? [] : deliverStep(files, controlPlane.archiveDirectory);
+  const done = step && runStep(world, step, { holder: "operator", host: "laptop" });
+  return done?.outcome?.kind === "done" ? advance(done.world, 1) : undefined;
 }

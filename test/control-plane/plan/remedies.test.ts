@@ -71,7 +71,7 @@ describe("the advice for lost data and replaced CAs", () => {
         const { next, steps, blockers } = planAfter(count, faults, otherCa);
         expect(steps).to.deep.equal([]);
         expect(blockers.map(({ reason }) => reason)).to.include("certificates-ca-replaced");
-        expect(JSON.stringify(blockers)).not.to.contain("restore-pki");
+        expect(JSON.stringify(blockers)).not.to.contain("--files-only");
         expect(blockers.filter(({ reason, risks }) => reason === "certificates-ca-replaced" && risks)).to.deep.equal(
           [],
         );
@@ -87,7 +87,7 @@ describe("the advice for lost data and replaced CAs", () => {
     observations[0].etcd.value.data.createdAtSeconds = 200;
     const { blockers } = planOnce({ ...input, observations });
     expect(chooseNextStep({ blockers, findings: [] }).nextStep).to.match(/^[^`]*`quorate restore [^`]*--files replace/);
-    expect(JSON.stringify(blockers)).not.to.contain("restore-pki");
+    expect(JSON.stringify(blockers)).not.to.contain("--files-only");
   });
 
   it("replaces no file if the CAs are intact", () => {

@@ -18,7 +18,7 @@ import { renderStep } from "../../../src/control-plane/text/step-command";
 import { actionsOf } from "../../../src/core/advice";
 import { BackupKeySearch } from "../../../src/runs/open/backup-keys";
 import { readBackupCopy } from "../../../src/runs/open/key-copies";
-import { chooseBackup } from "../../../src/runs/restore/pki-source";
+import { chooseBackup } from "../../../src/runs/restore/files-source";
 import { observeNode } from "../../../src/simulator";
 import { storeStackBackup } from "../../backup/repository/stored-backups";
 import { encryptionPath, pki, usePkiNode } from "../../certificates/pki-node";
@@ -222,7 +222,7 @@ describe("declared key material", () => {
       expectRefusal(await plan(), "key-file-lost");
     });
 
-    it("is not taken from an older backup if a newer one has another version [guard: restore-pki-rotated-encryption]", async () => {
+    it("is not taken from an older backup if a newer one has another version [guard: restore-files-rotated-encryption]", async () => {
       node.change("encryption key2 key1");
       await backUp(2);
       node.change(`rm ${encryptionPath}`);
@@ -231,7 +231,7 @@ describe("declared key material", () => {
       const site = { ...facts, history: () => ({}) };
       const error = await chooseBackup(
         site,
-        { node: "cp-0", paths: [pki] },
+        [{ node: "cp-0", paths: [pki] }],
         { identities: [] },
         placesOf(site.controlPlane, {}),
       ).catch((thrown) => thrown);
@@ -284,13 +284,13 @@ describe("declared key material", () => {
       expect(kinds.filter((kind) => kind.startsWith("certificate"))).to.deep.equal(["certificates-ca-replaced"]);
     });
 
-    it("comes back from the newest backup that has it [guard: restore-pki-other-identity]", async () => {
+    it("comes back from the newest backup that has it [guard: restore-files-other-identity]", async () => {
       const id = await backUp(1);
       node.change(regenerate);
       await backUp(2);
       const site = { controlPlane: node.declare(undefined, settings), history: () => ({}) };
       expect(
-        await chooseBackup(site, { node: "cp-0", paths: [pki] }, { identities: [] }, placesOf(site.controlPlane, {})),
+        await chooseBackup(site, [{ node: "cp-0", paths: [pki] }], { identities: [] }, placesOf(site.controlPlane, {})),
       ).to.include({ id });
       expect(await backupAt(node.path(`store/snapshots/${id}`))).to.include({ kind: "policy", id });
       node.run(`tar -xzf store/snapshots/${id}/files.tar.gz --wildcards '*/[cs]a.*'`);

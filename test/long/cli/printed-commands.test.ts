@@ -93,8 +93,8 @@ const typed: readonly Typed[] = [
   { printed: "explain", by: "explain no-such-code", shows: /etcd-quorum-lost/ },
   { printed: "explain etcd-quorum-lost", shows: /restore/ },
   { printed: "explain certificates-not-signable", shows: /expired-authority/ },
-  { printed: "explain key-file-lost", shows: /restore-pki/ },
-  { printed: "explain certificates-ca-replaced", shows: /restore-pki/ },
+  { printed: "explain key-file-lost", shows: /--files-only/ },
+  { printed: "explain certificates-ca-replaced", shows: /--files-only/ },
 ];
 
 /** Commands that need hosts, a director or minutes are run by other tests. Maps a command's first word to its test. */
@@ -120,7 +120,6 @@ const elsewhere: Readonly<Record<string, string>> = {
   retire: "test/cli/members.test.ts",
   readdress: "test/cli/readdress.test.ts",
   rehearse: "test/long/cli/rehearse.test.ts",
-  "restore-pki": "test/cli/restore-pki.test.ts",
   runbook: "test/cli/runbook.test.ts",
   show: "test/long/cli/up-report.test.ts",
   trust: "test/real/host/trust.test.ts",

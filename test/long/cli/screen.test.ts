@@ -25,7 +25,6 @@ function run(words: readonly string[], env: NodeJS.ProcessEnv = process.env, cwd
 const required: Readonly<Record<string, readonly string[]>> = {
   capture: ["-s", "prod", "-n", "cp-0=cp-0"],
   inventory: ["-i", "hosts.ini"],
-  "restore-pki": ["-n", "cp-0=cp-0", "--backup", "/nowhere"],
 };
 
 const expectPrintable = (text: string): void => {

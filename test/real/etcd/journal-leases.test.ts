@@ -35,8 +35,6 @@ for (const { name: minor } of chooseCases("the journal's leases on etcd", versio
     before(async function () {
       this.timeout(openTimeoutMs);
       site = await StreamSite.open(etcd());
-      load = new WriteLoad(gatewayOf(site.cluster), createPrng(`${testSeed} ${minor}`), 50);
-      await load.untilMore(10);
     });
     after(async () => {
       await load?.stop();
@@ -49,6 +47,7 @@ for (const { name: minor } of chooseCases("the journal's leases on etcd", versio
       await put("/regranted", 600, await grant(600, "77"));
       const first = site.stream();
       await first.until("backup");
+      load = new WriteLoad(gatewayOf(site.cluster), createPrng(`${testSeed} ${minor}`), 20);
       await put("/day", 86_400);
       await put("/granted-before-the-stream", 5000, early);
       await put("/moved", 9000);

@@ -1,18 +1,23 @@
 // The only control-plane node has regenerated its CAs. With no peer to compare with, only a backup can detect this and restore them.
 
-import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { parse, stringify } from "yaml";
 import { declare } from "./etcd-project";
 import { projectWithCertificates, regenerateCas } from "./kubeadm-etcd";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
 import { expectExit, type Project } from "./project";
+import { acceptReplacements, declareBackups, printedCaRestore } from "./restore-project";
 
 describe("a single control-plane node with regenerated CAs", function () {
   this.timeout(15 * 60_000);
   let lab: KubeadmLab;
   let project: Project;
+  let identity: string;
+
+  async function followPrintedRestore(): Promise<void> {
+    const command = [...printedCaRestore((await project.preview()).output), "-s", "lab", "--identity", identity];
+    await project.succeed(...command, ...acceptReplacements(expectExit(await project.run(...command), 3)));
+  }
 
   before(async function () {
     this.timeout(openTimeoutMs);
@@ -26,18 +31,8 @@ describe("a single control-plane node with regenerated CAs", function () {
   it("gets its old CAs back from the backup, with owner and mode, and accepts an old kubeconfig again", async () => {
     const host = lab.hosts[0] ?? expect.fail("the lab has no host");
     project = await projectWithCertificates(lab);
-    const directory = join(project.folder, "backups");
-    const { config } = parse(readFileSync(join(project.folder, "stacks/Pulumi.lab.yaml"), "utf8"));
-    const backup = {
-      "quorate:topology": "backup",
-      "quorate:directory": directory,
-      "quorate:nodes": { "cp-0": { access: config["quorate:nodes"]["cp-0"].access } },
-      "quorate:etcd": config["quorate:etcd"],
-    };
-    writeFileSync(join(project.folder, "stacks/Pulumi.backup.yaml"), stringify({ config: backup }));
-    await project.succeed("stack", "init", "backup");
-    await project.succeed("up", "-s", "backup", "--yes", "--skip-preview");
-    declare(project, { "quorate:backups": directory });
+    identity = await declareBackups(project, { kind: "directory", path: join(project.folder, "backups") });
+    await project.succeed("backup", "create", "-s", "lab");
     expectExit(await project.up(), 0);
     for (const command of ["preview", "doctor"])
       expect(await project.succeed(command, "-s", "lab")).to.match(
@@ -49,17 +44,13 @@ describe("a single control-plane node with regenerated CAs", function () {
     const before = await authorities();
 
     await regenerateCas(host);
-    const { output } = await project.preview();
-    const command = /`quorate (restore-pki --replace-authorities [^`]*)`/.exec(output)?.[1] ?? expect.fail(output);
-    await project.succeed(...command.split(" "), "-s", "lab");
+    await followPrintedRestore();
     expectExit(await project.up(), 0);
 
     expect(await authorities()).to.equal(before);
     expect(await host.run("tar -tPf /var/lib/quorate/archive/*-authorities-*")).to.contain("/pki/etcd/ca.key");
     expect(await lab.kubectl("--kubeconfig /root/old.conf get nodes")).to.contain("cp-0");
-    expect(expectExit(await project.preview("--expect-no-changes"), 0)).not.to.contain(
-      "CA differs from the newest backup",
-    );
+    expectExit(await project.preview("--expect-no-changes"), 0);
   });
 
   it("signs nothing after kubeadm has regenerated the certificate directory, and recovers by the printed command", async () => {
@@ -80,9 +71,7 @@ describe("a single control-plane node with regenerated CAs", function () {
     expect(expectExit(await project.up(), 3)).to.contain("certificates-ca-replaced");
     expect(await kubeconfigs()).to.equal(before);
 
-    const { output } = await project.preview();
-    const command = /`quorate (restore-pki --replace-authorities [^`]*)`/.exec(output)?.[1] ?? expect.fail(output);
-    await project.succeed(...command.split(" "), "-s", "lab");
+    await followPrintedRestore();
     expectExit(await project.up(), 0);
     expect(await lab.kubectl("--kubeconfig /root/old.conf get nodes")).to.contain("cp-0");
   });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
 import { expectExit, Project } from "./project";
+import { acceptReplacements, printedCaRestore } from "./restore-project";
 
 describe("the keys and certificates of two etcd hosts", function () {
   this.timeout(4 * 60_000);
@@ -57,9 +58,11 @@ describe("the keys and certificates of two etcd hosts", function () {
       openssl req -new -key member-node2-key.pem -subj /CN=node2 |
         openssl x509 -req -days 300 -set_serial 1 -CA ca.pem -CAkey ca-key.pem -out member-node2.pem`);
     expect(await run(2, "doctor")).to.include("CA was replaced");
-    const output = await run(3, "up", "--yes");
-    const command = /`quorate (restore-pki [^`]*)`/.exec(output)?.[1] ?? expect.fail(output);
-    await run(0, ...command.split(" "));
-    await run(0, "up", "--yes");
+    const command = printedCaRestore(await run(3, "up", "--yes"));
+    const replaced = await cas();
+    const consents = acceptReplacements(await run(3, ...command));
+    expect(await cas()).to.deep.equal(replaced);
+    await run(0, ...command, ...consents);
+    await run(0, "preview");
   });
 });

@@ -42,7 +42,7 @@ describe("the next step on an adopted kubeadm node", function () {
       // The heading is left out if there is only one next step.
       const steps = output.match(/^Do this first.*\n.*/gm) ?? output.match(/^ *next: .*/gm);
       expect([...new Set(steps.map((step) => /`([^`]+)`/.exec(step)?.[1]))], output).to.deep.equal([command]);
-      expect(output).not.to.match(/restore-pki|kubeadm certs renew/);
+      expect(output).not.to.match(/--files-only|kubeadm certs renew/);
     }
     return command;
   }

@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { expect } from "chai";
 import type { StoreDeclaration } from "../../../src/control-plane/backup-policy";
 import { declare } from "./etcd-project";
 import type { Project } from "./project";
@@ -20,4 +21,16 @@ export async function declareBackups(project: Project, store: StoreDeclaration):
 export function forgetState({ folder }: Project): void {
   for (const name of ["state", "snapshots"]) fs.rmSync(path.join(folder, name), { recursive: true, force: true });
   fs.mkdirSync(path.join(folder, "state"));
+}
+
+/** Returns the arguments of the printed command that puts the cluster's CAs back. */
+export function printedCaRestore(output: string): readonly string[] {
+  const command = /`quorate (restore --files-only --replace-authorities[^`]*)`/.exec(output)?.[1];
+  return [...(command ?? expect.fail(output)).split(" "), "--yes"];
+}
+
+/** Returns `--accept ID` for each refused replacement of a node's keys. */
+export function acceptReplacements(output: string): readonly string[] {
+  const ids = output.match(/(?<=--accept )replace-files-\w+/g) ?? expect.fail(output);
+  return [...new Set(ids)].flatMap((id) => ["--accept", id]);
 }

@@ -72,7 +72,7 @@ describe("quorate restore on kubeadm, with other settings and another machine", 
     }
 
     expect(await cluster.expect(0, "restore", "--other-cluster", "--yes"))
-      .to.contain(`${spare.name}: has no files in the backup, so it gets the shared files of ${host.name}`)
+      .to.contain(`${spare.name}: gets the shared files of ${host.name}`)
       .and.to.contain(`kubectl delete node ${host.name}`);
     expect(await spare.run(identity)).to.equal(shared);
     expect(await spare.run(ownKey)).not.to.equal(key);

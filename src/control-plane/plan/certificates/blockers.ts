@@ -45,7 +45,7 @@ function nextStepOf(
       return advice`put the CA and its key on ${node}; or move what is left of these files aside, and restore them from a backup with ${commandFor({ kind: "restore-pki", node, paths: [...new Set(paths)] })}; then run ${quorate("up")} again`;
     }
     case "key":
-      return advice`restore the key from a backup: see ${quorate("restore-pki", "--help")}`;
+      return advice`move what is left of the key aside, and restore it from a backup with ${commandFor({ kind: "restore-pki", node, paths: [...new Set(affected.map(({ request }) => request.keyPath))] })}`;
     case "authority":
       return adviseCaRenewal(affected[0]?.renewableCa);
     case "clock":
@@ -53,7 +53,7 @@ function nextStepOf(
     case "restart":
       return `stop the process on ${node} so that the kubelet restarts it: \`pkill -x 'kube-controller|kube-scheduler'\``;
     case "another-node":
-      return advice`restore the kubeconfig from a backup (${quorate("restore-pki", "--help")}), or generate it with \`kubeadm init phase kubeconfig\``;
+      return advice`move what is left of the kubeconfig aside, and restore it from a backup with ${commandFor({ kind: "restore-pki", node, paths: affected.map(({ path }) => path) })}, or generate it with \`kubeadm init phase kubeconfig\``;
     default:
       return unreachable(needs);
   }
@@ -87,7 +87,7 @@ export function lostCaBlocker(node: string): Blocker {
     reason: "certificates-lost",
     where: node,
     message: `node ${node} has no CA, and the cluster's CA was not found on any other control-plane node`,
-    nextStep: advice`bring another control-plane node back, or restore the CA from a backup: ${quorate("restore")} for a backup policy, or ${quorate("restore-pki", "-n", `${node}=HOST`, "--backup", "DIR")}; then run ${quorate("up")} again`,
+    nextStep: advice`bring another control-plane node back, or restore the CA from a backup: ${quorate("restore")}, or ${commandFor({ kind: "restore-pki", node, paths: ["/"] })} if etcd still has its data; then run ${quorate("up")} again`,
   };
 }
 
@@ -102,7 +102,7 @@ export function disputedCaBlockers(node: string, paths: readonly string[]): read
         node,
         `no other control-plane node has the same ${paths.join(", ")}, and no two other nodes agree on a replacement`,
       ),
-      nextStep: advice`if ${node} is the reinstalled node, run ${quorate("restore-pki", "-n", `${node}=HOST`, "--backup", "DIR", "--replace-authorities")}; then run ${quorate("up")} again`,
+      nextStep: advice`take the CAs from a backup with ${commandFor({ kind: "restore-pki", node, replaceAuthorities: true })}; then run ${quorate("up")} again`,
       nextActions: [
         { kind: "fix-node", node, problem: "certificates" },
         { kind: "restore-pki", node, replaceAuthorities: true },

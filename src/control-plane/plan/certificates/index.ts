@@ -99,7 +99,7 @@ export function planCertificates(
   if (replaced.length > 0) {
     // If only the peers have the new CA, they are reported, and this node keeps the old CA.
     const own = replaced.filter(({ path }) => !foreign.some((ca) => ca.path === path));
-    // `restore-pki` restarts nothing. It relies on the renewal of the certificates that the new CA has signed.
+    // A restore of files restarts nothing by itself. It relies on the renewal of the certificates that the new CA has signed.
     const hasSigned = seen.certificates.some(({ authority }) => own.some(({ path }) => path === authority));
     const hasBackups = (controlPlane.backupPolicy ?? controlPlane.backups) !== undefined;
     const usesBackup = hasSigned && (hasBackups || peers.length === 0);

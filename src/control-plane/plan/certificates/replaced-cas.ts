@@ -131,7 +131,7 @@ export function replacedCaBlocker(
   const fromBackup =
     (backupPolicy ?? backups) !== undefined
       ? advice`run ${commandFor(restorePki)}${isEncrypted ? " (the backups' key must be in QUORATE_AGE_IDENTITY_FILE, or given with --identity)" : ""}`
-      : advice`run ${quorate("restore-pki", "--replace-authorities", "-n", `${node}=HOST`, "--backup", "DIR")}`;
+      : advice`run ${quorate("restore", "--files-only", "--replace-authorities", "--store", "DIR")}`;
   const rollback = rollbackRisks.map((risk) => consents.name(risk));
   const rollbackIds = rollback.map(({ id }) => id);
   const adoption = consents.name(replacementRisk(replaced, recorded));

@@ -21,7 +21,7 @@ export interface KeyFacts {
 export interface NoSource {
   readonly why: string;
   readonly nextStep: Advice;
-  /** True if the next step is to take the file from a backup with `restore-pki`. */
+  /** True if the next step is to take the file from a backup. */
   readonly isInBackup?: boolean;
 }
 
@@ -205,7 +205,7 @@ function checkRollback(file: KeyState, copy: Copy, facts: KeyFacts): NoSource | 
 
 function restoreCommand(file: KeyState, needsPassphrase = false): Advice {
   const moveAside = file.state === "lost" && file.fault === "is missing" ? "" : "move the file aside and ";
-  return advice`${moveAside}run ${quorate("restore-pki", "-n", file.node, "--path", file.path, ...(needsPassphrase ? ["--passphrase-file", "FILE"] : []))}`;
+  return advice`${moveAside}run ${quorate("restore", "--files-only", "--path", `${file.node}:${file.path}`, ...(needsPassphrase ? ["--passphrase-file", "FILE"] : []))}`;
 }
 
 function fromNewerBackup(file: KeyState): Advice {

@@ -1,9 +1,10 @@
 // Checks that the nodes will have the CAs and the encryption keys that the restored data needs, and that no key is lost on the way.
 
 import { advice, quorate } from "../../../core/advice";
+import type { Consents } from "../../../core/consent";
 import type { NextAction } from "../../../core/next-action";
 import { observedNode } from "../../../nodes/observation";
-import type { BackupFiles } from "../../backup-files";
+import type { BackupFiles, NodeFiles } from "../../backup-files";
 import { aboutNode, type Blocker } from "../../control-plane-plan";
 import type { KeyHistory } from "../history";
 import { keyInMemoryBlockers } from "../keys/in-memory";
@@ -62,7 +63,7 @@ export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFil
       ...aboutNode(node, problem),
       nextStep:
         request === "files"
-          ? advice`choose a backup from after the CA was changed; if the node's CA is an accident, first run ${quorate("restore-pki", "--replace-authorities", "-n", node)}; otherwise run ${quorate("up")}, which repairs each lost file or says how to`
+          ? advice`choose a backup from after the CA was changed; if the node's CA is an accident, add --replace-authorities; otherwise run ${quorate("up")}, which repairs each lost file or says how to`
           : `the restore needs the files that the cluster had: ${fromBackup}; ${without}, pass --files none`,
       nextActions: [...commands, { kind: "fix-node", node, problem: "certificates" }],
     });
@@ -77,5 +78,26 @@ export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFil
       "to restore the data without that key",
     );
     return [...(otherCas.length > 0 ? [otherCa] : []), ...(lackingKeys.length > 0 ? [lackingKey] : [])];
+  });
+}
+
+/** The node's keys may be valid and in use, and the backup's may be the outdated ones. Only the operator knows. */
+// guard: replace-authorities-without-consent
+export function replacementBlockers(
+  { consents }: { readonly consents: Consents },
+  pending: readonly NodeFiles[],
+): readonly Blocker[] {
+  return pending.flatMap(({ node, replaced, replacedDigest, delivery }) => {
+    if (replaced.length === 0 || delivery === undefined) return [];
+    const paths = replaced.toSorted().join(", ");
+    const refusal: Blocker = {
+      reason: "restore-replaces-keys",
+      where: node,
+      ...aboutNode(node, `the backup has another version of ${paths}`),
+      nextStep: "check that the backup is from before the keys were replaced by accident",
+    };
+    const facts = { source: delivery.sha256, replacedDigest };
+    const summary = `replace ${paths} with the backup's, which locks out the clients that depend on the current keys`;
+    return consents.ask(refusal, { kind: "replace-files", where: node, facts, summary }) ?? [];
   });
 }

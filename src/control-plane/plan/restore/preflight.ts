@@ -46,9 +46,11 @@ export function lastingBlockers(
   const ofRestore = restores ? remainingRestoreBlockers(input, files) : [];
   const lasting = plan.blockers.filter((blocker) => isLasting(blocker, files));
   const replaces = files.some(({ replaced }) => replaced.length > 0);
+  const replacesOn = (where: string) => files.some(({ node, replaced }) => node === where && replaced.length > 0);
   // Putting missing files back discards nothing.
   const isFatal = ({ reason, where }: Blocker): boolean =>
-    replaces ||
+    // Files alone are replaced node by node, so that a third node that is down does not keep the other two from agreeing.
+    (input.request === "files" ? replacesOn(where) : replaces) ||
     reason === "node-locked" ||
     (accessReasons.includes(reason) ? ofRestore.some((other) => other.where === where) : restores);
   const fatal = lasting.filter(isFatal);

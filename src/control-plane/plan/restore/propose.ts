@@ -18,7 +18,7 @@ import { insertPauses } from "../boot/order";
 import { type Hold, noHold } from "../holds/hold";
 import { etcdInputOf } from "../propose/etcd";
 import { checkFinalCertificates } from "./certificates";
-import { loadedKeyBlockers, mismatchBlockers } from "./keys";
+import { loadedKeyBlockers, mismatchBlockers, replacementBlockers } from "./keys";
 import { restartsForFiles } from "./loads";
 import { lastingBlockers, runningMemberBlockers, unreadBlockers } from "./preflight";
 import { notNeededBlocker, type RestoreInput } from "./request";
@@ -75,7 +75,10 @@ function proposeWrites(plan: Plan, facts: RestoreFacts): Plan {
     ...loadedKeyBlockers(facts, files),
     ...checkFinalCertificates(facts, files.nodes),
   ];
-  const blockers = found.length > 0 ? found : runningMemberBlockers(facts, plan, pending, stops);
+  // Without etcd's data, the plan that follows renews the certificates under the running members, and restarts them.
+  const last = () =>
+    request === "files" ? replacementBlockers(facts, pending) : runningMemberBlockers(facts, plan, pending, stops);
+  const blockers = found.length > 0 ? found : last();
   // guard: restore-files-despite-blockers
   if (blockers.length > 0) return withSteps(plan, [], blockers);
   listReplacements(facts, pending);
@@ -109,9 +112,9 @@ function uncheckedNotes({ history, restores }: RestoreFacts): Plan["notes"] {
 }
 
 /** Replacing files is requested by its own option, so the plan only lists it. */
-function listReplacements({ controlPlane, consents }: RestoreFacts, pending: readonly NodeFiles[]): void {
+function listReplacements({ controlPlane, consents, request }: RestoreFacts, pending: readonly NodeFiles[]): void {
   const source = controlPlane.etcd?.restore?.source;
-  if (source?.kind !== "snapshot") return;
+  if (source?.kind !== "snapshot" || request === "files") return;
   const summary = "replace the node's files with those of the backup";
   for (const { node } of pending.filter(({ replaced }) => replaced.length > 0))
     consents.accepts({ kind: "replace-files", where: node, facts: { source: source.sha256 }, summary });
@@ -158,7 +161,10 @@ function pauseBeforeFiles(plan: Plan, { observations }: RestoreInput, node: stri
   return isPause && etcd !== undefined && isBlank(etcd) ? pause : undefined;
 }
 
-function deliverStep({ node, delivery, replaced }: NodeFiles, archiveDirectory: string): readonly DeliverPkiStep[] {
+export function deliverStep(
+  { node, delivery, replaced }: NodeFiles,
+  archiveDirectory: string,
+): readonly DeliverPkiStep[] {
   if (delivery === undefined) return [];
   const reason = "the control plane needs its certificates, keys and settings in order to start";
   return [{ kind: "deliverPki", node, reason, ...delivery, ...(replaced.length > 0 && { archiveDirectory }) }];

@@ -46,7 +46,6 @@ const cases: readonly (readonly [typed: string, wanted: readonly string[]])[] = 
   ["up --report ", ["<files>"]],
   ["up --cwd ", ["<directories>"]],
   ["inventory --kubespray-dir ", ["<directories>"]],
-  ["restore-pki --backup ", ["<directories>"]],
   ["history ", []],
 ];
 

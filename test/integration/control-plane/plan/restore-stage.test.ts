@@ -282,6 +282,23 @@ describe("a restore of files alone", () => {
     );
   });
 
+  it("replaces a CA only with a consent for the node's current keys [guard: replace-authorities-without-consent]", () => {
+    const planWith = (replacedDigest: string, accept: readonly string[] = []) => {
+      const input = inputOf([unreachable], { replaced: [ca], replacedDigest }, { request: "files" });
+      return planOnce({ ...input, controlPlane: { ...input.controlPlane, accept } });
+    };
+    const refused = planWith("new");
+    expect([refused.steps, refused.blockers.map(({ reason }) => reason)]).to.deep.equal([
+      [],
+      ["restore-replaces-keys", "restore-replaces-keys"],
+    ]);
+    expectWording(refused.blockers.map(({ message, nextStep }) => `${message}: ${nextStep}`));
+    const ids = refused.blockers.flatMap(({ risks }) => risks.map(({ id }) => id));
+    expect(planWith("new", ids).steps[0]).to.include({ kind: "deliverPki", node: "cp-0" });
+    expect(planWith("new", ids.slice(1)).steps).to.deep.equal([]);
+    expect(planWith("newer", ids).steps).to.deep.equal([]);
+  });
+
   it("replaces no member [guard: change-data-with-files-only]", () => {
     const { steps, reasons } = plan([lost], {}, { request: "files" });
     expect([steps.filter((step) => step.startsWith("etcd")), reasons]).to.deep.equal([[], ["restore-files-only"]]);
