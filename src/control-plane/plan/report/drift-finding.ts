@@ -27,7 +27,7 @@ const stateDescriptions: Readonly<Record<EtcdMemberState, string>> = {
   "crash-looping": "keeps crashing",
   "start-failed": "fails to start",
   "timed-out": "timed out",
-  damaged: "has lost some of its files",
+  damaged: "has lost or unusable files",
   quarantined: "has bad data and must be replaced",
   empty: "has no data",
   stale: "has outdated data or data from another cluster",
