@@ -5,8 +5,14 @@ import type { KeptOutput } from "../control-plane/probe/reuse-rules";
 import type { SectionsToRun } from "../control-plane/probe/session-script";
 import type { ProbeSections } from "../core/probe-output";
 import type { UnreachableNode } from "../nodes/observation";
+import type { LoggedLogin } from "../nodes/sudo-log";
+
+/** Called if sudo records a script's streams. Returns why the script must not run, or undefined if it may. */
+export type LogCheck = (login: LoggedLogin) => Promise<string | undefined>;
 
 export interface SectionsRequest extends SectionsToRun {
+  /** Called if sudo records the request. Returns the node's secret pods and files, or undefined if secrets may be recorded. */
+  readonly withhold?: ((login: LoggedLogin) => Promise<readonly string[] | undefined>) | undefined;
   /** The probe timeout, which limits a login. */
   readonly timeoutSeconds: number;
 }
@@ -41,5 +47,5 @@ export interface NodeShell {
   /** Runs probe sections. Reconnects once if the connection is lost. */
   runSections(request: SectionsRequest): Promise<SectionsAnswer | UnreachableNode>;
   /** Starts a script that is stopped after `secondsMax`. It must check its own PATH (templates/core/parts/path.hbs). */
-  openChannel(script: string, secondsMax: number): Promise<Channel | UnreachableNode>;
+  openChannel(script: string, secondsMax: number, check?: LogCheck): Promise<Channel | UnreachableNode>;
 }

@@ -35,7 +35,7 @@ export function serveOperator(operator: Operator): { readonly path: string; clos
   };
 }
 
-/** Returns the operator that is served at `path`. `fallback` answers the calls that fail, so that no warning is lost. */
+/** Returns the operator that is served at `path`. `fallback` answers the calls that fail. */
 export function remoteOperator(path: string, fallback: Operator): Operator {
   const call = async <Value>(...request: readonly [keyof Operator, ...string[]]): Promise<Value> =>
     (JSON.parse(await text(connect(path).end(JSON.stringify(request)))) as { readonly value: Value }).value;
@@ -46,6 +46,6 @@ export function remoteOperator(path: string, fallback: Operator): Operator {
       ),
     rejection: (key) => call<string | undefined>("rejection", key).catch(() => fallback.rejection(key)),
     reject: (key, message) => call<undefined>("reject", key, message).catch(() => fallback.reject(key, message)),
-    warn: (warning) => call<undefined>("warn", warning).catch(() => fallback.warn(warning)),
+    accepts: (id) => call<boolean>("accepts", id).catch(() => fallback.accepts(id)),
   };
 }

@@ -1,5 +1,5 @@
-// What a connection needs from the operator: the sudo password, and a way to show a warning at once. A `quorate` command answers for
-// itself and for its plugin processes (operator-socket.ts), so it asks once, warns once, and remembers every rejected password.
+// What a connection needs from the operator: the sudo password, and the consents of the command. A `quorate` command answers for
+// itself and for its plugin processes (operator-socket.ts), so it asks once, and remembers every rejected password.
 
 import { inputError } from "../core/errors";
 
@@ -11,21 +11,20 @@ export interface Operator {
   /** Returns the message that `reject` has recorded for the key. */
   rejection(key: string): Promise<string | undefined>;
   reject(key: string, message: string): Promise<undefined>;
-  /** Resolves when the warning has been shown. */
-  warn(text: string): Promise<undefined>;
+  /** Checks whether the command line or an answer at a prompt has accepted the risk with this ID. */
+  accepts(id: string): Promise<boolean>;
 }
 
 interface OperatorOptions {
   readonly password?: string | undefined;
   readonly askPassword?: ((login: string) => Promise<string | undefined>) | undefined;
-  showWarning(text: string): unknown;
+  readonly accepted?: ReadonlySet<string>;
 }
 
 /** Returns an operator that keeps its answers in this process. */
-export function localOperator({ password, askPassword, showWarning }: OperatorOptions): Operator {
+export function localOperator({ password, askPassword, accepted }: OperatorOptions = {}): Operator {
   let answer: Promise<string | undefined> | undefined;
   const rejections = new Map<string, string>();
-  const warnings = new Map<string, unknown>();
   return {
     sudoPassword: async (login) => {
       if (password === undefined && login !== undefined) answer ??= askPassword?.(login);
@@ -33,10 +32,7 @@ export function localOperator({ password, askPassword, showWarning }: OperatorOp
     },
     rejection: async (key) => rejections.get(key),
     reject: async (key, message) => void rejections.set(key, message),
-    warn: async (text) => {
-      if (!warnings.has(text)) warnings.set(text, showWarning(text));
-      await warnings.get(text);
-    },
+    accepts: async (id) => accepted?.has(id) === true,
   };
 }
 
@@ -52,7 +48,7 @@ export function takeSudoPassword(env: NodeJS.ProcessEnv): string | undefined {
   return password;
 }
 
-const fallback = localOperator({ showWarning: (text) => process.stderr.write(`warning: ${text}\n`) });
+const fallback = localOperator();
 let operators: readonly Operator[] = [];
 
 export function currentOperator(): Operator {

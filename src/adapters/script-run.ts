@@ -22,6 +22,7 @@ import { parseLock } from "../nodes/probe/host";
 import type { RestoreRecord } from "../nodes/restore-record";
 import type { ProcessEnd } from "./channel";
 import { isCutOff, localFiles } from "./local-files";
+import type { LogCheck } from "./node-shell";
 
 /** The result of a script, as observed by the caller. */
 export interface ScriptRun extends ProcessEnd {
@@ -43,6 +44,7 @@ export type RunScript = (
   script: string,
   secondsMax: number,
   streams?: DataStreams,
+  check?: LogCheck,
 ) => Promise<ScriptRun | UnreachableNode>;
 
 /** Enough for 8 GiB, the largest database size that etcd recommends, at 10 Mbit/s. A dead connection fails much earlier. */

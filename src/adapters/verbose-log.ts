@@ -7,9 +7,8 @@ import { countText } from "../core/count";
 import { printable } from "../core/printable";
 import { quoteWord } from "../core/quote";
 import { isVerbose, verbosePrefix } from "../core/verbose";
+import { knownSecrets } from "./known-secrets";
 
-/** Sorted longest first. If one secret contains another, masking the shorter one first would leave the rest of the longer one visible. */
-let secrets: readonly string[] = [];
 let exchangeCount = 0;
 let writeLine = (line: string): unknown => process.stderr.write(`${line}\n`);
 
@@ -18,14 +17,11 @@ export function redirectVerboseLog(write: (line: string) => unknown): void {
   writeLine = write;
 }
 
-/** Masks these values in all later lines. */
-export function maskInVerboseLog(values: readonly string[]): void {
-  if (!isVerbose()) return;
-  const encoded = values.map((value) => encodeURIComponent(Buffer.from(value).toString()));
-  secrets = [...new Set([...secrets, ...values, ...encoded])].sort((a, b) => b.length - a.length);
-}
-
 function mask(text: string): string {
+  if (!isVerbose()) return text;
+  const forms = [...knownSecrets()].flatMap((secret) => [secret, encodeURIComponent(Buffer.from(secret).toString())]);
+  // If one secret contains another, masking the shorter one first would leave the rest of the longer one visible.
+  const secrets = forms.sort((a, b) => b.length - a.length);
   return secrets.reduce((masked, secret) => masked.replaceAll(secret, "[secret]"), text);
 }
 

@@ -32,6 +32,8 @@ export interface CommandContext {
   readonly stderr: Output;
   /** The current command's name if errors must be printed as JSON. Undefined for text output. */
   readonly jsonCommand?: string | undefined;
+  /** The IDs from `--accept` and from prompts. The adapters read them through the operator. */
+  acceptedRisks?: Set<string>;
   /** Called once, with the exit code of the command. */
   readonly exit: (code: number) => void;
   /** Calls `callback` on each termination signal until the returned function is called. Only the newest callback is called. */

@@ -1,4 +1,4 @@
-// Connects the adapters and the plugin to the command's terminal, for the sudo password and for warnings that cannot wait.
+// Connects the adapters and the plugin to the command's terminal, for the sudo password and for the accepted risks.
 
 import { installOperator, localOperator, type Operator, takeSudoPassword } from "../adapters/operator";
 import { operatorSocketVariable, serveOperator } from "../adapters/operator-socket";
@@ -6,13 +6,18 @@ import { askHidden, type CommandContext, dropPending } from "./context";
 import { withoutStatusLine } from "./screen";
 
 /** Acts as the operator until the returned function is called. */
-export function attachOperator(context: CommandContext, mayStartPlugins: boolean): () => void {
+export function attachOperator(
+  context: CommandContext,
+  mayStartPlugins: boolean,
+  accept: readonly string[] = [],
+): () => void {
   const { stdin, stderr } = context;
   const canAsk = stdin.isTTY === true && stderr.isTTY === true && context.jsonCommand === undefined;
+  context.acceptedRisks = new Set(accept);
   const operator = localOperator({
     password: takeSudoPassword(context.env),
     askPassword: canAsk ? (login) => askPassword(context, login) : undefined,
-    showWarning: (text) => withoutStatusLine(stderr, async () => stderr.write(`warning: ${text}\n`)),
+    accepted: context.acceptedRisks,
   });
   const uninstall = installOperator(operator);
   const server = mayStartPlugins ? tryToServe(operator) : undefined;

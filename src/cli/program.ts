@@ -16,7 +16,7 @@ export async function runCommandLine(
   let detachOperator = (): void => undefined;
   program.hook("preAction", (_program, command) => {
     const { attachOperator } = require("./operator") as typeof import("./operator");
-    detachOperator = attachOperator(context, usesProject(command));
+    detachOperator = attachOperator(context, usesProject(command), command.opts().accept);
   });
   await defineCommands(program, groupsFor(args), context)
     .parseAsync(args, { from: "user" })

@@ -35,6 +35,7 @@ export async function askForRisks(
     // guard: risk-declined
     if (!/^y(es)?$/i.test(answer)) continue;
     accepted.push(risk.id);
+    context.acceptedRisks?.add(risk.id);
   }
   return accepted;
 }

@@ -35,6 +35,12 @@ export const controlPlaneReasons = {
       "The client is valid but read-only, for example with the `bosh.read` scope. `bosh ssh` needs admin rights on the deployment.",
     act: "Use a client with `bosh.admin` or the admin scope of the deployment's team to check or repair etcd.",
   },
+  "sudo-log": {
+    meaning:
+      "sudo records the input or output of Quorate's scripts, so no secret is sent to the node or read from it. That blocks backups, restores and the replacement of a member. Other repairs go on.",
+    cause: "The sudoers file sets `log_input` or `log_output`.",
+    act: "Add the sudoers rule in the message. If the log may hold private keys and etcd's data, accept the risk instead. For scheduled backups, put its ID in `quorate:accept`.",
+  },
   "node-locked": {
     meaning: "Another run holds the node's lock, so this run changes no node.",
     cause: "Another operator is changing the cluster, or the last script of an interrupted run is still running.",

@@ -14,6 +14,7 @@ import { installedSoftwareSchema, registrationSchema } from "./machine";
 import { managerNames } from "./managers";
 import { seconds, serviceReportSchema } from "./managers/service-manager";
 import { restoreRecordSchema } from "./restore-record";
+import { sudoLogSchema } from "./sudo-log";
 
 /** The schema version. Increase it when a field is removed or changes meaning, but not for a new optional field. */
 export const nodeObservationVersion = 1;
@@ -200,6 +201,7 @@ export const observedNodeSchema = z.object({
   clues: cluesSchema
     .optional()
     .describe("Diagnostics that explain why a component is not running. Absent if not requested."),
+  sudoLog: sudoLogSchema.optional().describe("Set if sudo records the input or the output of Quorate's scripts."),
   timedOut: z
     .array(z.string())
     .optional()

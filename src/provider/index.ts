@@ -51,7 +51,7 @@ async function main(): Promise<void> {
   // The Pulumi CLI hides a provider's standard error, so send the verbose log through the engine instead. Quorate's embedded engine
   // does not need this, because it forwards standard error.
   if (!isEmbedded) redirectVerboseLog((line) => engineLog.log("", "info", line));
-  const operator = localOperator({ password, showWarning: (text) => engineLog.log("", "warning", text) });
+  const operator = localOperator({ password });
   const operatorSocket = process.env[operatorSocketVariable];
   installOperator(operatorSocket === undefined ? operator : remoteOperator(operatorSocket, operator));
   const options = {

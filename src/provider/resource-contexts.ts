@@ -1,7 +1,7 @@
 // Builds the context of each call for a resource: its log, its secrets and its run record.
 
+import { rememberSecrets } from "../adapters/known-secrets";
 import { systemClock } from "../adapters/system-clock";
-import { maskInVerboseLog } from "../adapters/verbose-log";
 import { withWordedHint } from "../core/errors";
 import { stringsAt } from "../core/json";
 import { isHandWritten } from "../runs/hand-written";
@@ -42,7 +42,7 @@ export class ResourceContexts {
     const { configKeys } = this;
     if (phase === "read") this.outputs.set(urn, recorded);
     const known = knownOf(call);
-    maskInVerboseLog(known.flatMap(({ secretTexts }) => secretTexts));
+    rememberSecrets(known.flatMap(({ secretTexts }) => secretTexts));
     const mask = (text: string): string => known.reduce(maskSecrets, text);
     const type = tokenOf(urn).replace("quorate:index:", "");
     const accept = [...(stringsAt(call.inputs.value, "accept") ?? []), ...(run?.order.accept ?? [])];

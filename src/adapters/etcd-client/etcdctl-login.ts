@@ -1,21 +1,21 @@
 // Passes the etcd login to the scripts that run etcdctl (templates/etcd/parts/tools.hbs), on standard input and never as an argument.
 
 import { quoteWord } from "../../core/quote";
-import type { LockOutcome } from "../../core/step";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { etcdLoginOf } from "../../etcd/login";
 import { resolveMember } from "../../etcd/settings";
-import type { NodeShell } from "../node-shell";
+import type { LogCheck, NodeShell } from "../node-shell";
 import type { RunScript } from "../script-run";
 
-type Link = NodeShell & {
-  readonly run: RunScript;
-  lock(): Promise<LockOutcome>;
-  unlock(): void;
-  close(): Promise<void>;
-};
+export type ScriptLink = NodeShell & { readonly run: RunScript };
 
-export function withEtcdctlLogin(etcd: EtcdDeclaration | undefined, node: string, link: Link): Link {
+/** `check` decides for the scripts that get the password. */
+export function withEtcdctlLogin(
+  etcd: EtcdDeclaration | undefined,
+  node: string,
+  link: ScriptLink,
+  check: LogCheck,
+): ScriptLink {
   const login = etcdLoginOf(etcd, process.env);
   const command = (etcd && resolveMember(etcd, node))?.client.command ?? [];
   // etcdctl exits if both a flag and the environment name a user.
@@ -25,15 +25,17 @@ export function withEtcdctlLogin(etcd: EtcdDeclaration | undefined, node: string
   // Not exported, so that a service that the step starts does not inherit them.
   const assignments = Object.entries(environment).map(([name, value]) => `${name}=${quoteWord(value)}\n`);
   return {
-    close: () => link.close(),
-    lock: () => link.lock(),
-    unlock: () => link.unlock(),
     openChannel: (...args) => link.openChannel(...args),
-    run: (script, ...rest) => link.run(readsLogin(script) ? `${assignments.join("")}${script}` : script, ...rest),
+    run: (script, secondsMax, streams, own) =>
+      readsLogin(script)
+        ? link.run(`${assignments.join("")}${script}`, secondsMax, streams, check)
+        : link.run(script, secondsMax, streams, own),
     runSections: (request) =>
       link.runSections({
         ...request,
-        sections: request.sections.map((section) => (readsLogin(section.text) ? { ...section, environment } : section)),
+        sections: request.sections.map((section) =>
+          readsLogin(section.text) ? { ...section, secretEnvironment: environment } : section,
+        ),
       }),
   };
 }

@@ -30,7 +30,7 @@ export function openSshNodes(controlPlane: ControlPlaneDeclaration, options: Ssh
     const link = pool.take(node, access, { timeoutSeconds: connectTimeoutSeconds, silenceSeconds });
     return {
       ...link,
-      run: (script, secondsMax, streams) => limit(() => link.run(script, secondsMax, streams)),
+      run: (...args) => limit(() => link.run(...args)),
       runSections: (request) => {
         const timeoutSeconds =
           request.timeoutSeconds === declaredSeconds ? connectTimeoutSeconds : request.timeoutSeconds;

@@ -36,7 +36,7 @@ export class SshLinkPool {
       lock: () => link.lock(),
       unlock: () => link.unlock(),
       runSections: (request) => link.runSections(request),
-      openChannel: (script, secondsMax) => link.openChannel(script, secondsMax),
+      openChannel: (...args) => link.openChannel(...args),
       close: async () => {
         entry.users -= 1;
         if (entry.users > 0) return;

@@ -12,7 +12,7 @@ export async function withDatabaseTime(
 ): ReturnType<NodeShell["runSections"]> {
   const first = await run(request);
   if ("kind" in first) return first;
-  const { timeoutSeconds } = request;
+  const { timeoutSeconds, withhold } = request;
   const sections = request.sections.flatMap((script) => {
     const output = finishedSection(first.sections, script.name);
     if (output.kind !== "lost" || output.databaseBytes === undefined) return [];
@@ -21,7 +21,7 @@ export async function withDatabaseTime(
     return [{ ...script, deadlineSeconds: script.deadlineSeconds + seconds, environment }];
   });
   if (sections.length === 0) return first;
-  const second = await run({ sections, timeoutSeconds, isFollowUp: true });
+  const second = await run({ sections, timeoutSeconds, withhold, isFollowUp: true });
   if ("kind" in second) return second;
   // The node may have rebooted in between. The sections then stay timed out.
   if (second.connection !== first.connection) return first;

@@ -18,6 +18,8 @@ export interface FrameOptions {
 export interface SudoCaller {
   readonly pid: string;
   readonly user: string;
+  /** The host name and the machine ID. */
+  readonly machine: string;
 }
 
 /** Data does not end with this many bytes of a random marker by chance. */
@@ -44,7 +46,7 @@ export class Frame {
   get command(): string {
     const { marker } = this;
     const { secondsMax, sudo, scriptBytes } = this.options;
-    const streams = this.isSession ? "$(command -p readlink /proc/$$/fd/0 /proc/$$/fd/1 2>/dev/null)" : "";
+    const streams = "$(command -p readlink /proc/$$/fd/0 /proc/$$/fd/1 2>/dev/null)";
     const around = [
       // Outlive the script after a timeout, so that `timeout` still kills a script that ignores SIGTERM.
       "trap : TERM",
@@ -66,7 +68,8 @@ export class Frame {
     return [
       `set -- ${shell}`,
       'if [ "$(id -u)" -eq 0 ]; then exec "$@"; fi',
-      `caller="$$ $(id -un) ${streams}"`,
+      "{ read -r host </proc/sys/kernel/hostname; read -r machine </etc/machine-id; } 2>/dev/null",
+      `caller="$$ $(id -un) $host/$machine ${streams}"`,
       `printf "%s-sudo %s;" ${marker} "$caller"`,
       `printf "%s-sudo %s;" ${marker} "$caller" >&2`,
       // sudo translates its errors.
@@ -126,9 +129,9 @@ export class Frame {
 
   /** Undefined if sudo was not called. */
   get sudoCaller(): SudoCaller | undefined {
-    const [, pid, user = ""] =
-      new RegExp(`${this.marker}-sudo (\\d+) ([^ ;]*) `).exec(this.preamble + this.stderr) ?? [];
-    return pid === undefined ? undefined : { pid, user: /^[\w.@$-]{1,64}$/.test(user) ? user : "USER" };
+    const [, pid, user = "", machine = ""] =
+      new RegExp(`${this.marker}-sudo (\\d+) ([^ ;]*) ([^ ;]*)`).exec(this.preamble + this.stderr) ?? [];
+    return pid === undefined ? undefined : { pid, machine, user: /^[\w.@$-]{1,64}$/.test(user) ? user : "USER" };
   }
 
   /** True if the script's input or output is not the one that sudo got. sudo puts its own pipes in between in order to log them. */

@@ -1,12 +1,15 @@
 // Starts every script of one node: as root, inside a frame, and with the sudo password if there is one.
 
 import { createHash } from "node:crypto";
+import type { LoggedLogin } from "../../nodes/sudo-log";
 import { type Command, isConnectionLost, type ProcessChannel, type ProcessEnd, startChannel } from "../channel";
+import type { LogCheck } from "../node-shell";
 import { currentOperator } from "../operator";
 import { runProcess } from "../run-process";
 import { Frame, type FrameOptions } from "./frame";
 import { framedChannel } from "./framed-channel";
-import { ioLogWarning, needsPassword, passwordRejection, sudoRefusal } from "./sudo-messages";
+import { withLogCheck } from "./log-check";
+import { needsPassword, passwordRejection, sudoRefusal } from "./sudo-messages";
 import { withSudoPassword } from "./sudo-password";
 
 /** The account that Quorate logs in to. */
@@ -50,21 +53,30 @@ export class Launcher {
     return (await currentOperator().sudoPassword(`${user} on ${this.node}`)) !== undefined;
   }
 
-  /** Warns if sudo records the streams. Call it after a login, before anything secret is sent or requested. */
-  async warnAboutIoLog(frame: Frame): Promise<void> {
-    // guard: sudo-io-log-warning
-    if (frame.isRelayedBySudo)
-      await currentOperator().warn(ioLogWarning(this.loginOf(frame), this.password !== undefined));
+  /** Returns undefined unless the frame's script has started, and sudo records its streams. */
+  loggedLogin({ isRelayedBySudo, sudoCaller }: Frame): LoggedLogin | undefined {
+    if (!isRelayedBySudo || sudoCaller === undefined) return undefined;
+    const machine = createHash("sha256").update(sudoCaller.machine).digest("hex").slice(0, 16);
+    return { user: sudoCaller.user, machine, hasPassword: this.password !== undefined };
   }
 
-  prepare(options: Omit<FrameOptions, "sudo">): Launch {
+  /** Returns why the frame's script must not run. */
+  async refusalBy(check: LogCheck | undefined, frame: Frame): Promise<string | undefined> {
+    const login = this.loggedLogin(frame);
+    return login && check?.(login);
+  }
+
+  prepare(options: Omit<FrameOptions, "sudo">, check?: LogCheck): Launch {
     const { password, account } = this;
     const sudo = password === undefined ? "without-password" : "with-password";
     const frame = new Frame({ ...options, sudo: account.isSudo ? sudo : "none" });
     return {
       frame,
       start: (first, command = account.command(frame.command)) => {
-        const channel = this.open(startChannel(command, ""), frame, password);
+        const program = startChannel(command, "");
+        let channel = this.open(program, frame, password);
+        if (check !== undefined && account.isSudo)
+          channel = withLogCheck(program, channel, frame, () => this.refusalBy(check, frame));
         channel.input.write(first);
         return channel;
       },

@@ -7,9 +7,9 @@ import type { LockOutcome } from "../../core/step";
 import type { UnreachableNode } from "../../nodes/observation";
 import type { Command } from "../channel";
 import type { NodeLink } from "../node-link";
-import type { Channel, SectionsAnswer, SectionsRequest } from "../node-shell";
+import type { Channel, LogCheck, SectionsAnswer, SectionsRequest } from "../node-shell";
 import { runToEnd, textOf } from "../run-process";
-import { type DataStreams, type RunScript, type ScriptRun, slowNode, unreachableNode } from "../script-run";
+import { type RunScript, type ScriptRun, slowNode, unreachableNode } from "../script-run";
 import { logProbeSections } from "../verbose-nodes";
 import { withDatabaseTime } from "./database-time";
 import { type Account, type Launch, Launcher } from "./launcher";
@@ -93,7 +93,10 @@ export class SessionLink implements NodeLink {
     const longest = Math.max(0, ...request.sections.map(({ deadlineSeconds }) => deadlineSeconds));
     const secondsMax = (request.first?.deadlineSeconds ?? 0) + longest + this.timeoutSeconds;
     const isFollowUp = request.isFollowUp === true && session.hasJustAnswered;
-    const reply = await session.ask(session.texts.sectionCommands({ ...request, isFollowUp }), secondsMax);
+    const login = this.launcher.loggedLogin(session.frame);
+    const secrets = login && (await request.withhold?.(login));
+    const commands = session.texts.sectionCommands({ ...request, isFollowUp }, secrets);
+    const reply = await session.ask(commands, secondsMax);
     session.isTaken = false;
     if (reply.isAnswered) {
       const sections = sectionsOf(reply);
@@ -120,23 +123,24 @@ export class SessionLink implements NodeLink {
     this.runLock.release();
   }
 
-  readonly run: RunScript = async (script, secondsMax, streams) => {
-    const result = await this.runStep(script, secondsMax, streams);
+  readonly run: RunScript = async (...args) => {
+    const result = await this.runStep(...args);
     if (!("kind" in result)) this.runLock.noteStep(result);
     return result;
   };
 
-  private async runStep(text: string, secondsMax: number, streams?: DataStreams): ReturnType<RunScript> {
+  private async runStep(...[text, secondsMax, streams, check]: Parameters<RunScript>): ReturnType<RunScript> {
     const taken = await this.takeAnswering();
     const script = this.runLock.cover(text);
     if ("failure" in taken) {
       if (taken.failure.level === "sudo") return refusedRun(taken.failure.message);
       // A step needs no temporary directory, so it may work where a session does not. Otherwise it reports its own error.
-      return taken.isReached === true ? this.runApart(script, secondsMax, streams) : taken.failure;
+      return taken.isReached === true ? this.runApart(script, secondsMax, streams, check) : taken.failure;
     }
-    if (streams !== undefined) {
+    const refusal = await this.launcher.refusalBy(check, taken.session.frame);
+    if (refusal !== undefined || streams !== undefined) {
       taken.session.isTaken = false;
-      return this.runApart(script, secondsMax, streams);
+      return refusal !== undefined ? refusedRun(refusal) : this.runApart(script, secondsMax, streams, check);
     }
     const deadlineMs = performance.now() + secondsMax * 1000;
     const reply = await taken.session.ask(stepCommands(script, secondsMax), this.patienceSeconds(secondsMax));
@@ -147,12 +151,15 @@ export class SessionLink implements NodeLink {
     return run.exitCode === 137 && performance.now() < deadlineMs ? { ...run, exitCode: undefined } : run;
   }
 
-  async openChannel(script: string, secondsMax: number): Promise<Channel | UnreachableNode> {
+  async openChannel(script: string, secondsMax: number, check?: LogCheck): Promise<Channel | UnreachableNode> {
     const connection = await this.connect();
     if ("failure" in connection) return connection.failure;
+    const refusal = await this.launcher.refusalBy(check, connection.sessions[0].frame);
+    if (refusal !== undefined) return unreachableNode(this.node, "sudo", refusal);
     // When the session ends, it stops every script that has such a file open.
     const text = `umask 077\nexec 6>${quoteWord(connection.directory)}/channel.$$\n${script}`;
-    return this.launcher.prepare({ secondsMax, scriptBytes: Buffer.byteLength(text), isInteractive: true }).start(text);
+    const options = { secondsMax, scriptBytes: Buffer.byteLength(text), isInteractive: true };
+    return this.launcher.prepare(options, check).start(text);
   }
 
   /** Closes the connection for good. Safe to call twice. */
@@ -162,9 +169,9 @@ export class SessionLink implements NodeLink {
     await this.disconnect();
   }
 
-  private async runApart(script: string, secondsMax: number, streams: DataStreams | undefined) {
+  private async runApart(...[script, secondsMax, streams, check]: Parameters<RunScript>) {
     const scriptBytes = streams && Buffer.byteLength(script);
-    const channel = this.launcher.prepare({ secondsMax, scriptBytes, isInteractive: false }).start(script);
+    const channel = this.launcher.prepare({ secondsMax, scriptBytes, isInteractive: false }, check).start(script);
     const run = await runToEnd(channel, this.patienceSeconds(secondsMax) * 1000, streams);
     return (await this.transport.explainLoss(run)) ?? run;
   }
@@ -219,7 +226,6 @@ export class SessionLink implements NodeLink {
     if ("kind" in reply) return { failure: reply };
     // The operator types between two logins, so that no timeout runs meanwhile.
     if (await this.launcher.askForPassword(launch.frame)) return this.logIn();
-    await this.launcher.warnAboutIoLog(launch.frame);
     const directory = new RegExp(`@${reply.boundary} directory (/[\\w./-]+)`).exec(textOf(reply))?.[1];
     if (session === undefined || !reply.isAnswered || directory === undefined) {
       await session?.close();
@@ -231,7 +237,8 @@ export class SessionLink implements NodeLink {
   }
 
   private start(launch: Launch, command?: Command) {
-    const session = new ShellSession(this.node, launch.start(renderSessionStart(), command), this.silenceSeconds);
+    const channel = launch.start(renderSessionStart(), command);
+    const session = new ShellSession(this.node, channel, launch.frame, this.silenceSeconds);
     // sudo alone can take half a minute when DNS is down.
     const reply = session.ask(
       [`start_watchdog ${this.silenceSeconds}`, this.runLock.sessionCommand, "print_directory"],

@@ -5,6 +5,7 @@ import type { ProcessChannel } from "../channel";
 import { outputBytesMax, tooMuchOutput } from "../run-process";
 import { newBoundary, type ScriptRun } from "../script-run";
 import { logExchange, sizeText } from "../verbose-log";
+import type { Frame } from "./frame";
 
 /** The output of a request. If it is not answered, the session has ended, and `exitCode` and `stderr` are those of the session. */
 export interface Reply extends ScriptRun {
@@ -40,6 +41,7 @@ export class ShellSession {
   constructor(
     private readonly node: string,
     private readonly channel: ProcessChannel,
+    readonly frame: Frame,
     private readonly silenceSeconds: number,
   ) {
     channel.output.on("data", (chunk: Buffer) => this.receive(chunk));

@@ -1,4 +1,4 @@
-// Explains what sudo refused or records, with the fix.
+// Explains what sudo refused, with the fix.
 // Source: sudo plugins/sudoers/{logging,sudoers}.c, and sudo-rs src/common/error.rs and src/pam/error.rs.
 
 import { sudoPasswordVariable } from "../operator";
@@ -43,9 +43,4 @@ export function passwordRejection({ node, user }: Login, isDeclared: boolean): s
     ? `correct the declared sudoPassword (${storeCommand})`
     : `enter the right password, or correct ${sudoPasswordVariable}`;
   return `sudo on ${node} rejected the password of ${user}, and this run will not try it again; ${fix}; if it is right, check whether the account is locked, has expired or needs a second factor`;
-}
-
-export function ioLogWarning({ node, user }: Login, hasPassword: boolean): string {
-  const rule = `${user} ALL=(root) ${hasPassword ? "" : "NOPASSWD: "}NOLOG_INPUT: NOLOG_OUTPUT: /usr/bin/timeout`;
-  return `sudo on ${node} records input or output (log_input, log_output): its I/O log will hold the private keys, etcd data and etcd password that Quorate transfers; to exclude them, make \`${rule}\` the last sudoers rule for ${user}`;
 }

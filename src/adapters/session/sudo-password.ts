@@ -65,7 +65,7 @@ async function answerPrompt(program: ProcessChannel, frame: Frame, password: Sud
 }
 
 /** Waits for sudo's prompt with this number. Returns false if the script starts or the program exits instead. */
-function isPrompted(program: ProcessChannel, frame: Frame, number: number): Promise<boolean> {
+export function isPrompted(program: ProcessChannel, frame: Frame, number: number): Promise<boolean> {
   return new Promise((resolve) => {
     const streams = [program.output, program.errors];
     const finish = (result: boolean) => {

@@ -10,8 +10,10 @@ import { observeSkippingHashes } from "../../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
 import type { NodeAccess } from "../../control-plane/node-access";
+import { findLoggedNodes, refuseLoggedNodes } from "../../control-plane/plan/gate/sudo-log";
 import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
 import type { Clock } from "../../core/clock";
+import type { CommandConsents } from "../../core/consent";
 import { blockedError, hostUnreachableError, inputError, RecoveryError, unsupportedError } from "../../core/errors";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { adviseOnDenial, denialMessage } from "../../etcd/login";
@@ -30,6 +32,8 @@ export interface LiveSnapshotOptions {
   readonly clock?: Clock | undefined;
   /** The snapshot is refused if the cluster has less data than this. Default: only an empty cluster is refused. */
   readonly past?: ClusterPast | undefined;
+  /** Lists the accepted risks. */
+  readonly consents?: CommandConsents | undefined;
   /** Default: the nodes are observed first. */
   readonly observations?: readonly NodeObservation[] | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
@@ -93,11 +97,20 @@ export async function saveLiveSnapshot(
   controlPlane: ControlPlaneDeclaration,
   nodes: NodeAccess,
   intoPath: string,
-  { clock = systemClock(), past = {}, onProgress, signal, onData, observations: given }: LiveSnapshotOptions = {},
+  {
+    clock = systemClock(),
+    past = {},
+    onProgress,
+    signal,
+    onData,
+    consents,
+    observations: given,
+  }: LiveSnapshotOptions = {},
 ): Promise<LiveSnapshot> {
   const etcd = realEtcdOf(controlPlane);
   const observations = given ?? (await observeSkippingHashes(controlPlane, nodes));
   throwIfAllUnreachable(observations);
+  refuseLoggedNodes(findLoggedNodes(observations, consents));
   const plan = planSnapshot(etcd, observations.map(viewOf), past);
   if (plan.kind === "blocked") throw blockedError(plan.message, [], { hint: plan.nextStep, risks: plan.risks });
   const problems: string[] = [];

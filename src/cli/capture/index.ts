@@ -35,9 +35,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--update", "show the live changes as a diff and write them into the stack's existing declaration")
     .option("--preview-only", "with --update: only show the diff")
     .option("-y, --yes", "with --update: do not ask for confirmation; required without a terminal")
-    .addOption(
-      acceptOption("with --update: adopt the cluster or the keys that a refusal names with this ID (repeatable)"),
-    )
+    .addOption(acceptOption())
     .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
@@ -57,8 +55,6 @@ export function register(program: Command, context: CommandContext): void {
         throw inputError("--preview-only and --yes require --update", {
           hint: "add --update, or remove these options",
         });
-      if (options.accept !== undefined)
-        throw inputError("--accept requires --update", { hint: "add --update, or remove the option" });
       const { written, text } = (
         await withVerboseSetting(context.env, () =>
           prepareCapture({ ...options, stack, passphrase: locate(context, options) }),

@@ -40,6 +40,7 @@ import {
 } from "../context";
 import { markProjectless } from "../error-hint";
 import { checkWritable } from "../file-errors";
+import { acceptOption } from "../options/accept";
 import { withDetailsOption } from "../options/details";
 import { refuseFoundationOptions, withFoundationOptions } from "../options/foundation";
 import { withNodes } from "../options/nodes";
@@ -72,6 +73,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--report <file>", "also write an HTML report to this file")
     .option("--bundle <file>", "write a support bundle (.tar.gz) with all observations, without keys or passwords")
     .option("--anonymous", "with --bundle: anonymize names and addresses")
+    .addOption(acceptOption())
     .addOption(probeTimeoutOption())
     .option("-j, --json", "print the result as JSON")
     .addHelpText(

@@ -13,6 +13,7 @@ import { type CaptureOptions, prepareCapture } from "../capture/prepare";
 import { type CommandContext, hasTerminal, locate, runCommand } from "../context";
 import { nodeArguments } from "../doctor/nodes";
 import { markProjectless } from "../error-hint";
+import { acceptOption } from "../options/accept";
 import { withFoundationOptions } from "../options/foundation";
 import { withNodes } from "../options/nodes";
 import { type BackupChoice, type BackupOptions, backupOfFlags, offerBackup, withBackupOptions } from "./backup";
@@ -32,6 +33,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--no-files", "do not declare the nodes' configuration files, units and keys")
     .option("--no-certificates", "do not declare certificate renewal");
   withBackupOptions(command)
+    .addOption(acceptOption())
     .addHelpText(
       "after",
       "\nPrompts for the nodes if you specify none, for a backup policy, and for the facts about a Cloud Foundry that its director does not show.\nNothing is changed on the nodes. A broken cluster is adopted as it is found, and its nodes are marked as unverified." +

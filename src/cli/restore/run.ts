@@ -9,6 +9,7 @@ import { withRetiredNodes } from "../../control-plane/change-members";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { declareRestore } from "../../control-plane/plan/restore/command";
+import { findLoggedNodes, refuseLoggedNodes } from "../../control-plane/plan/gate/sudo-log";
 import { hasRestoredData } from "../../control-plane/plan/restore/request";
 import { refuseBehindBackup } from "../../control-plane/plan/restore/resume";
 import { findOpenRecord } from "../../control-plane/plan/restore/unfinished";
@@ -117,6 +118,7 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
       let observing: ReturnType<typeof observe> | undefined;
       source = await openSource(own, point, () => (observing = observe()));
       const observations = await (observing ?? observe());
+      refuseLoggedNodes(findLoggedNodes(observations, consents));
       return { found, source, observations, named: nameRestore(own, source, observations) };
     });
     const consented = { accept, ...acceptedField([...(options.accepted ?? []), ...accepted]) };

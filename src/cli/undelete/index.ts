@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { withSite } from "../backup/site";
 import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, collect, runCommand } from "../context";
+import { acceptOption } from "../options/accept";
 import type { UndeleteOptions } from "./options";
 
 export function register(program: Command, context: CommandContext): void {
@@ -36,6 +37,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--node-kubeconfig <path>", "the kubeconfig on the nodes; default: /etc/kubernetes/admin.conf")
     .option("--preview-only", "show what would come back and exit")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
+    .addOption(acceptOption())
     .option("-j, --json", "print the result as JSON; requires --yes or --preview-only")
     .addHelpText(
       "after",

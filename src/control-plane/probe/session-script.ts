@@ -2,7 +2,7 @@
 // The output of each section is printed between marker lines. The markers contain a random boundary string, so that nothing on the
 // node can forge the end of a section.
 
-import { quoteWord } from "../../core/quote";
+import { quotePattern, quoteWord } from "../../core/quote";
 import { renderTemplate } from "../../core/template";
 
 /** One section of the probe. */
@@ -11,8 +11,9 @@ export interface SectionScript {
   /** Already scaled by the probe timeout. */
   readonly deadlineSeconds: number;
   readonly text: string;
-  /** Secrets go here, because every user of the node can read `text` in the process list. */
   readonly environment?: Readonly<Record<string, string>>;
+  /** Secrets go here, because every user of the node can read `text` in the process list. */
+  readonly secretEnvironment?: Readonly<Record<string, string>>;
 }
 
 export interface SectionsToRun {
@@ -27,6 +28,9 @@ export interface SectionsToRun {
 /** Longer section output is truncated. The kubelet's `/pods` response on a full worker is about 2 MB, and a third more in base64. */
 const sectionBytesMax = 16_000_000;
 
+/** The error output of a section that the node has withheld. */
+export const withheldMarker = "@quorate-withheld";
+
 /** Sections include the same shell functions. Cutting before each comment and function, and after each function, yields equal pieces. */
 const pieceStart = /(?<=\n)(?=#|\w+\(\) )|(?<=\n[})]\n)/;
 
@@ -34,7 +38,7 @@ let start: string | undefined;
 
 /** Renders the functions that the requests call. */
 export function renderSessionStart(): string {
-  start ??= renderTemplate("control-plane/session", { sectionBytesMax });
+  start ??= renderTemplate("control-plane/session", { sectionBytesMax, withheldMarker });
   return start;
 }
 
@@ -44,6 +48,12 @@ export function renderSessionStart(): string {
  */
 export function renderRequest(commands: readonly string[], boundary: string, leaseSeconds: number): string {
   return ["{", `begin_request ${quoteWord(boundary)} ${leaseSeconds}`, ...commands, "end_request", "}\n"].join("\n");
+}
+
+/** Returns the command that makes a request withhold each section that may show a credential, or one of these pods or files. */
+function withholdCommand(secrets: readonly string[]): string {
+  const patterns = secrets.map((name) => `${name.startsWith("/") ? "(text|file) %?" : "name: *"}${quotePattern(name)}`);
+  return `withheld_pattern=${quoteWord([withheldMarker, ...patterns].join("|"))}`;
 }
 
 /** Returns the commands that run the script of a step. */
@@ -56,11 +66,16 @@ export class SentTexts {
   private readonly variables = new Map<string, string>();
   private count = 0;
 
-  /** Returns the commands that run sections. The caller must send the commands. */
-  sectionCommands({ sections, first, isFollowUp = false }: SectionsToRun): readonly string[] {
+  /** Returns the commands that run sections. The caller must send the commands. With `secrets`, no secret is sent or printed. */
+  sectionCommands(
+    { sections, first, isFollowUp = false }: SectionsToRun,
+    secrets?: readonly string[],
+  ): readonly string[] {
     // A session that has received no text is new, and has not checked PATH.
     const commands = isFollowUp && this.count > 0 ? [] : ["check_path"];
-    const call = (command: string, { name, deadlineSeconds, text, environment = {} }: SectionScript) => {
+    if (secrets !== undefined) commands.push(withholdCommand(secrets));
+    const call = (command: string, { name, deadlineSeconds, text, ...variables }: SectionScript) => {
+      const environment = { ...variables.environment, ...(secrets === undefined && variables.secretEnvironment) };
       const stored = this.store(text, commands, () => {
         const pieces = text.split(pieceStart).map((piece) => this.store(piece, commands, () => quoteWord(piece)));
         return `"${pieces.join("")}"`;

@@ -39,6 +39,11 @@ export class Consents {
     this.scopes = earlier.some((known) => isDeepStrictEqual(known, scope)) ? earlier : [...earlier, scope];
   }
 
+  /** For a risk that belongs to a machine, whatever its cluster. Both objects share one list of accepted risks. */
+  about(scope: Scope): Consents {
+    return new Consents(scope, { accept: this.given.accept }, this.used);
+  }
+
   /** Adds a restore's flags and keys. Both objects share one list of accepted risks. */
   withRestore(more: GivenConsents["restore"]): Consents {
     return new Consents(this.scope, { ...this.given, restore: { ...this.given.restore, ...more } }, this.used);

@@ -60,6 +60,8 @@ interface RiskFacts extends RestoreRiskFacts {
   /** Each manifest or file, with the time of its last change. */
   "revert-change": { readonly changed: readonly string[] };
   "overwrite-key": FileFacts;
+  /** A setting and no outage, so the ID stays the same, and a scheduled backup can keep it. */
+  "sudo-log": { readonly user: string };
 }
 
 interface AdoptedCluster {

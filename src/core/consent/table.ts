@@ -259,6 +259,13 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
       first.where === where &&
       facts.changed.every((one) => first.facts.changed.includes(one)),
   },
+  "sudo-log": {
+    meaning:
+      "sudo copies what Quorate transfers to its I/O log or to a log server. Readers of that log get the private keys, etcd's data and the passwords.",
+    facts: "the machine and the user who calls sudo",
+    outage: [],
+    aliases: [],
+  },
   "overwrite-key": {
     meaning: "A valid key, CA or encryption configuration is replaced by the declared one.",
     facts: "the live file",

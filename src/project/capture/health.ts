@@ -7,6 +7,7 @@ import { findLeftOutMembers } from "../../control-plane/discover/left-out";
 import { captureAsFound } from "../../control-plane/discover/manifests";
 import { findFaults } from "../../control-plane/doctor/findings";
 import { scopeOf } from "../../control-plane/plan/consents";
+import { refuseWithheldParts } from "../../control-plane/plan/gate/sudo-log";
 import { noHistory } from "../../control-plane/plan/propose/etcd";
 import { advice, quorate } from "../../core/advice";
 import { CommandConsents } from "../../core/consent";
@@ -44,6 +45,7 @@ export interface CapturedHealth {
 /** Captures the Pods. A broken node would turn its fault into the desired state, so it gets the Pods of the healthy majority. */
 export function captureByHealth(seen: DiscoveredControlPlane, mode: BrokenClusterMode = "refuse"): CapturedHealth {
   const { controlPlane, observations } = seen;
+  refuseWithheldParts(observations);
   const faults = findFaults(controlPlane, observations).filter(({ severity }) => severity === "fault");
   const names = Object.keys(controlPlane.nodes);
   const bad = [...new Set(faults.map(({ where }) => where))];

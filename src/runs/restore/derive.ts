@@ -10,6 +10,7 @@ import { unlistedNodes } from "../../control-plane/discover/left-out";
 import { findLostPods } from "../../control-plane/discover/manifests";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
 import { scopeOf } from "../../control-plane/plan/consents";
+import { refuseWithheldParts } from "../../control-plane/plan/gate/sudo-log";
 import { lockBlockers } from "../../control-plane/plan/machines/node-blockers";
 import { findOpenRecord, recordedMembers } from "../../control-plane/plan/restore/unfinished";
 import { type Advice, acceptRisks, advice, quorate } from "../../core/advice";
@@ -45,6 +46,7 @@ export async function deriveControlPlane(
   nodes: ControlPlaneWithRoles,
 ): Promise<Derivation> {
   const named = await discoverControlPlane(nodes, nodeObserver(), undefined, { mayLeaveOut: true });
+  refuseWithheldParts(named.observations);
   const dead = findDeadMachines(nodes, named.observations);
   if (dead.length > 0 && options.filesOnly !== true) {
     const refuse = (accept: Advice) =>

@@ -11,7 +11,6 @@ import { privateDirectory } from "../../../src/adapters/private-directory";
 import { SessionLink } from "../../../src/adapters/session/session-link";
 import { withoutPasswords } from "../../../src/core/password";
 import { captureVerbose, expectNoSecrets } from "../../adapters/verbose-capture";
-import { skip } from "../../skip";
 
 const password = "planted sudo p@ss'$word";
 const toCommand = 'while [ "$1" != -- ]; do shift; done; shift; export SUDO_USER=ops';
@@ -46,8 +45,8 @@ describe("sudo", function () {
       shown.push(login);
       return typed;
     };
-    const server = serveOperator(localOperator({ askPassword, showWarning: (text) => shown.push(text) }));
-    const fallback = localOperator({ showWarning: () => expect.fail("the socket was not used") });
+    const server = serveOperator(localOperator({ askPassword }));
+    const fallback = localOperator({ askPassword: () => expect.fail("the socket was not used") });
     cleanUps.push(remove, server.close, installOperator(remoteOperator(server.path, fallback)));
     const environment = { PATH: `${path}:${process.env.PATH}` };
     const command = (shell: string) => ({ file: "sh", args: ["-c", shell], environment });
@@ -104,14 +103,6 @@ describe("sudo", function () {
     expect(await open("wrong").runSections({ sections: [], timeoutSeconds: 10 })).to.include({ level: "sudo" });
     expect(count("call")).to.equal(1);
     expect(await echo(open(password))).to.deep.include(echoed);
-  });
-
-  it("warns once, at the login, if sudo records the output [guard: sudo-io-log-warning]", async function () {
-    if (process.platform !== "linux") skip(this, "needs /proc");
-    const { open, shown } = site(`${toCommand}; "$@" | cat`);
-    for (const link of [open(), open()]) await link.runSections({ sections: [], timeoutSeconds: 10 });
-    expect(shown).to.have.length(1);
-    expect(shown[0]).to.contain("ops ALL=(root) NOPASSWD: NOLOG_INPUT: NOLOG_OUTPUT: /usr/bin/timeout");
   });
 
   it("takes the password out of the environment, and refuses one with several lines", () => {

@@ -4,8 +4,9 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
+import { rememberSecrets } from "../../../src/adapters/known-secrets";
 import { runProcess, textOf } from "../../../src/adapters/run-process";
-import { logVerbose, maskInVerboseLog } from "../../../src/adapters/verbose-log";
+import { logVerbose } from "../../../src/adapters/verbose-log";
 import { httpsTransport } from "../../../src/bosh/director/https-transport";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { renderManifest } from "../../../src/nodes/manifest-text";
@@ -94,7 +95,7 @@ describe("the verbose log of a node", function () {
 
   it("masks an argument that is declared as a secret, although it has to be quoted", async () => {
     const log = await captureVerbose(async () => {
-      maskInVerboseLog(["planted o'user"]);
+      rememberSecrets(["planted o'user"]);
       await runProcess("true", ["-l", "planted o'user"], { timeoutMs: 30_000 });
     });
     expect(log).to.contain("> true -l '[secret]'\n").and.not.to.contain("planted");

@@ -7,11 +7,12 @@ import { Readable } from "node:stream";
 import { expect } from "chai";
 import type { Context } from "mocha";
 import type { NodeLink } from "../../../src/adapters/node-link";
+import type { LogCheck } from "../../../src/adapters/node-shell";
 import { SshLinkPool } from "../../../src/adapters/open-ssh-node/link-pool";
-import { installOperator, localOperator } from "../../../src/adapters/operator";
 import { collectThrough } from "../../../src/adapters/script-run";
 import { packageRoot } from "../../../src/core/package-root";
 import { quoteWord } from "../../../src/core/quote";
+import { excludeFromSudoLog } from "../../../src/nodes/sudo-log";
 import { awkward, sumOf } from "../../adapters/transfer-contract";
 import { newKey } from "../../backup/repository/stored-backups";
 import { skip } from "../../skip";
@@ -56,8 +57,6 @@ describe("sudo on a hardened host whose login prints", function () {
   let lab: SystemdEtcdLab;
   let host: LabHost;
   let project: Project;
-  let warnings: string[];
-  let uninstall: () => void;
 
   before(async function () {
     this.timeout(openTimeoutMs);
@@ -71,11 +70,6 @@ describe("sudo on a hardened host whose login prints", function () {
     await host.run("sh -s", { input: hardening });
     project = new Project("site");
   });
-  beforeEach(() => {
-    warnings = [];
-    uninstall = installOperator(localOperator({ showWarning: (text) => warnings.push(text) }));
-  });
-  afterEach(() => uninstall());
   after(async () => {
     project?.remove();
     await lab?.close();
@@ -131,7 +125,7 @@ describe("sudo on a hardened host whose login prints", function () {
       await sudoers(rule);
       await useShell(shell);
       await withLink(password, expectCleanStreams);
-      expect([warnings, await failures()]).to.deep.equal([[], 0]);
+      expect(await failures()).to.equal(0);
     });
   }
 
@@ -142,21 +136,20 @@ describe("sudo on a hardened host whose login prints", function () {
   });
 
   for (const logging of ["log_input", "log_output", "log_input,log_output"]) {
-    it(`warns about ${logging} before a key is sent, with a line that keeps it out of the log`, async () => {
+    it(`detects ${logging} before a key is sent, and names a line that keeps it out of the log`, async () => {
       await sudoers(`Defaults ${logging}`, rule);
-      const sendKey = (link: NodeLink) => link.run("cat", 60, { data: Readable.from(["PRIVATE KEY"]) });
-      await withLink(password, async (link) => {
-        await link.runSections({ sections: [], timeoutSeconds: 30 });
-        expect(warnings).to.have.length(1);
-        expect(await sendKey(link)).to.include({ exitCode: 0 });
-      });
+      const sendKey = (check?: LogCheck) =>
+        withLink(password, (link) => link.run("cat", 60, { data: Readable.from(["marked key"]) }, check));
+      const refuse: LogCheck = async (login) => excludeFromSudoLog(login);
+      const refused = await sendKey(refuse);
+      expect(await ioLog()).not.to.contain("marked key");
+      expect(await sendKey()).to.include({ exitCode: 0 });
       expect(await ioLog())
-        .to.contain("PRIVATE KEY")
+        .to.contain("marked key")
         .and.not.contain("planted");
-      await sudoers(`Defaults ${logging}`, rule, fixIn(warnings.pop()));
-      const uninstallNext = installOperator(localOperator({ showWarning: (text) => warnings.push(text) }));
-      expect(await withLink(password, sendKey).finally(uninstallNext)).to.include({ exitCode: 0 });
-      expect([warnings, await ioLog()]).to.deep.equal([[], ""]);
+      await sudoers(`Defaults ${logging}`, rule, fixIn("stderr" in refused ? refused.stderr : ""));
+      expect(await sendKey(refuse)).to.include({ exitCode: 0 });
+      expect(await ioLog()).to.equal("");
     });
   }
 
@@ -211,7 +204,7 @@ describe("sudo on a hardened host whose login prints", function () {
         output += text;
       });
       expect((await once(child, "close"))[0], output).to.equal(0);
-      expect([output.split(prompt).length, output.split("NOLOG_OUTPUT").length], output).to.deep.equal([2, 2]);
+      expect(output.split(prompt), output).to.have.length(2);
       expect(output).not.to.contain("planted");
       expect(await host.run("systemctl is-active etcd")).to.equal("active");
     });
@@ -241,7 +234,6 @@ describe("sudo on a hardened host whose login prints", function () {
           await sudoers("Defaults timestamp_timeout=0", line);
           await withLink(password, expectCleanStreams);
         }
-        expect(warnings).to.deep.equal([]);
       });
 
       it("names a missing password, without a failed attempt", async () => {

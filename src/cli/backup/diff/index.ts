@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { type CommandContext, collect, runCommand } from "../../context";
+import { acceptOption } from "../../options/accept";
 import { withSite } from "../site";
 import { withSourceOptions } from "../source-options";
 import type { DiffOptions } from "./run";
@@ -18,6 +19,7 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--summary", "count the objects by kind and namespace instead of listing them")
     .option("--transient", "also show Events and Leases")
     .option("--exit-code", "exit with code 2 if there are differences")
+    .addOption(acceptOption())
     .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { type CommandContext, runCommand } from "../../context";
+import { acceptOption } from "../../options/accept";
 import { type SiteOptions, withSite } from "../site";
 
 interface StreamOptions extends SiteOptions {
@@ -14,6 +15,7 @@ export function register(parent: Command, context: CommandContext): void {
   withSite(parent.command("stream").description("record every write to etcd, so that any second can be restored"))
     .option("--backup-after <time>", "take a backup when the newest one is older than this", "90m")
     .option("--metrics <file>", "write metrics to this .prom file for node_exporter's textfile collector")
+    .addOption(acceptOption())
     .option("-j, --json", "print each event as one line of JSON, and the result as the last line")
     .addHelpText(
       "after",

@@ -6,6 +6,8 @@ import { createBackup, requireOwnStore } from "../../../backup/create/policy-bac
 import { type StreamStatus, streamJournal } from "../../../backup/journal/stream";
 import type { StreamNotice } from "../../../backup/journal-format";
 import { openStore } from "../../../backup/repository/open-store";
+import { observeSkippingHashes } from "../../../control-plane/converge/round";
+import { findLoggedNodes, refuseLoggedNodes } from "../../../control-plane/plan/gate/sudo-log";
 import { advice, quorate } from "../../../core/advice";
 import { replaceFile } from "../../../core/durable-file";
 import { unsupportedError } from "../../../core/errors";
@@ -60,6 +62,11 @@ export async function stream(
     (await withGrowingHeap(() => createBackup({ ...request, signal, recorded: recordedPoint(site) }))).record;
   const checkCluster = (signal: AbortSignal) => requireOwnStore({ ...request, signal });
   const { signal, stop } = listenForInterrupts(context);
+  // The stream would retry for ever. It does not wait for this probe, because a dead node would delay the journal.
+  const refused = new AbortController();
+  observeSkippingHashes(controlPlane, nodes)
+    .then((observations) => refuseLoggedNodes(findLoggedNodes(observations)))
+    .catch((error: unknown) => refused.abort(error));
   let status: StreamStatus;
   try {
     const timing = { backupAfterMs, flushEveryMs, nowMs: Date.now };
@@ -70,11 +77,12 @@ export async function stream(
       members,
       takeBackup,
       checkCluster,
-      signal,
+      signal: AbortSignal.any([signal, refused.signal]),
       onNotice,
       onStatus,
       ...timing,
     });
+    refused.signal.throwIfAborted();
   } finally {
     stop();
     await nodes.close();

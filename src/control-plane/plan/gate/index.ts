@@ -16,6 +16,7 @@ import { identityHazards, isIdle } from "./identity";
 import { keyHazards } from "./keys";
 import { awaits } from "./node";
 import { standingOf } from "./standing";
+import { holdLoggedSecrets } from "./sudo-log";
 import { unprovenHazards } from "./unproven";
 import { unverifiedHazards } from "./unverified";
 
@@ -33,7 +34,8 @@ const hazardSources: readonly HazardSource[] = [
 // guard: gate
 export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
   const idle = plan.steps.filter((step) => isIdle(step, plan, facts));
-  if (plan.steps.every(isWait)) return { steps: idle };
+  const logged = holdLoggedSecrets(plan, facts);
+  if (plan.steps.every(isWait)) return { ...logged, steps: idle };
   const finders = hazardSources.map((source) => source(plan, facts));
   const postponed = new Set<Step>();
   const verdict = gate(
@@ -55,7 +57,8 @@ export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
     facts.consents,
   );
   const held = plan.steps.filter(
-    (step) => idle.includes(step) || verdict.steps.some((refused) => dependsOn(step, refused, plan)),
+    (step) =>
+      idle.includes(step) || [...verdict.steps, ...logged.steps].some((refused) => dependsOn(step, refused, plan)),
   );
   const isIdlePause = (step: Step): boolean => {
     if (step !== plan.etcd?.boot.pauses[step.node] || plan.etcd.chain.includes(step)) return false;
@@ -67,7 +70,8 @@ export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
   );
   return {
     steps: [...held, ...plan.steps.filter(isIdlePause), ...later],
-    blockers: verdict.blockers,
+    blockers: [...verdict.blockers, ...logged.blockers],
+    notes: logged.notes,
     deferred: later.map((step) => ({ ...step, isForecast: true })),
   };
 }

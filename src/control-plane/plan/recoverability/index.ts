@@ -8,6 +8,7 @@ import { etcdctlMissingKind } from "../../../etcd/plan/tools";
 import type { EtcdPlanInput } from "../../../etcd/planning";
 import { archiveObstacle } from "../../../nodes/host-obstacles";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
+import { findLoggedNodes, sudoLogNote } from "../gate/sudo-log";
 import { checkRecoverability, type RecoveryObstacle } from "./outage-plans";
 
 export interface RecoveryCheck {
@@ -30,7 +31,10 @@ export function checkRecovery(
   const unobserved = observations
     .filter((observation) => observation.kind !== "observed" || observation.host.kind !== "seen")
     .map(({ node }) => `${node} was not observed`);
-  const found = [...obstacles.map(obstacleFinding), ...observations.flatMap(archiveFindings)];
+  const logged = findLoggedNodes(observations).map(
+    (node): Finding => ({ ...sudoLogNote(node), kind: obstacleKind, severity: "fault" }),
+  );
+  const found = [...obstacles.map(obstacleFinding), ...observations.flatMap(archiveFindings), ...logged];
   return {
     ...recoveryNotChecked(...unchecked, ...unobserved),
     obstacles: found.sort((a, b) => Number(a.where > b.where) - Number(a.where < b.where)),
