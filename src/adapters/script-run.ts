@@ -12,6 +12,7 @@ import {
   renderStepScript,
 } from "../control-plane/text/step-script";
 import { userName } from "../core/account";
+import { withoutKeys } from "../core/key-text";
 import { knownFields } from "../core/known-fields";
 import { oneLine } from "../core/printable";
 import type { LocalFile, ReplacedFile, StepOutcome, TransferOutcome } from "../core/step";
@@ -197,5 +198,5 @@ function withoutResult(node: string, run: ScriptRun, secondsMax: number): StepOu
 
 // Returns the end of a tool's output on one line.
 export function outputTail(text: string): string {
-  return oneLine(text.trim().slice(-600), "; ");
+  return oneLine(withoutKeys(text.trim().slice(-10_000)).slice(-600), "; ");
 }

@@ -4,6 +4,7 @@
 // and error messages are never passed, only their sizes. Names and addresses are masked here if the stack declares them as secrets.
 
 import { countText } from "../core/count";
+import { withoutKeys } from "../core/key-text";
 import { printable } from "../core/printable";
 import { quoteWord } from "../core/quote";
 import { isVerbose, verbosePrefix } from "../core/verbose";
@@ -22,7 +23,7 @@ function mask(text: string): string {
   const forms = [...knownSecrets()].flatMap((secret) => [secret, encodeURIComponent(Buffer.from(secret).toString())]);
   // If one secret contains another, masking the shorter one first would leave the rest of the longer one visible.
   const secrets = forms.sort((a, b) => b.length - a.length);
-  return secrets.reduce((masked, secret) => masked.replaceAll(secret, "[secret]"), text);
+  return withoutKeys(secrets.reduce((masked, secret) => masked.replaceAll(secret, "[secret]"), text));
 }
 
 /** Writes one line. `describe` is called only if the log is on. */

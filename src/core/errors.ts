@@ -3,6 +3,7 @@
 
 import { type Advice, type Audience, adviceText } from "./advice";
 import type { NamedRisk } from "./consent/risk";
+import { withoutKeys } from "./key-text";
 
 /** How far an attempt to reach a host got before it failed. */
 export type UnreachableLevel = "dns" | "connect" | "host-key" | "auth" | "timeout" | "sudo";
@@ -65,13 +66,14 @@ export class RecoveryError extends Error {
 
   constructor(fields: ErrorFields) {
     const { message, cause, code, nodeName, retriable, hint, problems = [], level } = fields;
-    super(message, cause === undefined ? undefined : { cause });
+    // A message may quote input, such as a key that was given in place of a file name.
+    super(withoutKeys(message), cause === undefined ? undefined : { cause });
     this.code = code;
     this.nodeName = nodeName;
     this.retriable = retriable;
     this.hint = hint;
     this.risks = fields.risks;
-    this.problems = problems;
+    this.problems = problems.map(withoutKeys);
     this.quotesFirstProblem = fields.quotesFirstProblem ?? false;
     this.level = level;
   }

@@ -3,7 +3,8 @@
 
 import { maskAdvice } from "./advice";
 import type { Finding } from "./finding";
-import { isEqualJson, isJsonList, isJsonObject, type JsonValue, mapValues, textAt } from "./json";
+import { isEqualJson, isJsonList, isJsonObject, type JsonValue, mapStrings, mapValues, textAt } from "./json";
+import { withoutKeys, withoutLabelledKeys } from "./key-text";
 
 const masked = "[secret]";
 // Matches have a maximum length and never start inside a word. This keeps the search fast even if a node sends a megabyte of letters.
@@ -32,12 +33,10 @@ const logins: readonly (readonly [RegExp, string])[] = [
 ];
 
 const others: readonly (readonly [RegExp, string])[] = [
-  [/-----BEGIN[^-]*PRIVATE KEY-----[\s\S]*?(?:-----END[^-]*PRIVATE KEY-----|$)/g, masked],
   [/\b(Bearer|Basic) +[\w.~+/=-]{8,}/gi, `$1 ${masked}`],
   [/(\bETCDCTL_USER=["']?[^\s:]{0,100}):(?!"?\$PASSWORD\b).+/g, `$1:${masked}`],
   // A registry login in the configuration of containerd or Docker.
   [/((?<![\w-])auth\\?"?\s*[=:]\s*\\?["'])[\w+/=-]{8,}/g, `$1${masked}`],
-  [/AGE-SECRET-KEY-1\w+/g, masked],
   // A kubeadm bootstrap token. Source: kubernetes cluster-bootstrap/token/api (BootstrapTokenPattern).
   [/\b[a-z0-9]{6}\.(?=[a-z]*\d)[a-z0-9]{16}\b/g, masked],
   inUrl,
@@ -46,7 +45,10 @@ const others: readonly (readonly [RegExp, string])[] = [
 
 /** Masks the passwords in any text, such as a log or an argument. */
 function withoutPasswordsInText(text: string): string {
-  const rest = others.reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), text);
+  const rest = others.reduce(
+    (result, [pattern, replacement]) => result.replace(pattern, replacement),
+    withoutLabelledKeys(text),
+  );
   return rest.replace(assignment, (match, name: string, value: string) =>
     name === sudoersTag || harmless.test(value.replace(/\\+$/, "")) || value.startsWith(masked)
       ? match
@@ -60,7 +62,7 @@ function withoutPasswordsInText(text: string): string {
  */
 export function withoutQuotedPasswords(line: string): string {
   return [inUrl, ...logins]
-    .reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), line)
+    .reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), withoutKeys(line))
     .replace(/(?<=' is missing in ')(?!null').*/s, "...'")
     .replace(assignment, (match, name: string, value: string) =>
       /:\s+$/.test(name) && /^(\[|.{1,7}$|[A-Z]?[a-z]+:?\\*$)/.test(value) ? match : withoutPasswordsInText(match),
@@ -227,6 +229,6 @@ export function withPasswordsOf(value: JsonValue, source: JsonValue): JsonValue 
 
 /** Returns the finding with all passwords masked. Its advice stays a value unless it contains one. */
 export function findingWithoutPasswords({ nextStep, ...facts }: Finding): Finding {
-  const finding = withoutPasswords(facts as JsonValue) as Finding;
+  const finding = mapStrings(withoutPasswords(facts as JsonValue), withoutKeys) as Finding;
   return nextStep === undefined ? finding : { ...finding, nextStep: maskAdvice(nextStep, withoutPasswordsInText) };
 }

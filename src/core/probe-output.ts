@@ -2,6 +2,8 @@
 // both its begin and end markers, its length matches the one in the end marker (unless that is "any"), and its check was not killed. Any other section is
 // reported as lost, with the reason.
 
+import { withoutKeys } from "./key-text";
+
 export type ProbeSection =
   | {
       readonly kind: "ended";
@@ -155,5 +157,5 @@ function lost(reason: string): ProbeSection {
 }
 
 function tail(text: string): string {
-  return Buffer.from(text, "latin1").toString("utf8").trim().slice(-500);
+  return withoutKeys(Buffer.from(text, "latin1").toString("utf8")).trim().slice(-500);
 }

@@ -6,6 +6,7 @@ import { inputError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
 import { markKnownSecrets } from "../runs/state/known-secrets";
+import type { LiveSecrets } from "../runs/state/live-secrets";
 import { withoutPlannedSteps } from "../runs/state/planned-steps-input";
 import { maskSecrets, type PlainProperties, unwrapProperties, wrapSecrets } from "../runs/state/property-value";
 import { objectOf } from "../wire/struct";
@@ -53,13 +54,13 @@ export function recordedOf(struct: Struct | undefined): PlainProperties {
   return unwrapProperties(withoutProblems(propertiesOf(struct)));
 }
 
-export function withSecrets(state: ResourceState, known: PlainProperties): ResourceState {
+export function withSecrets(state: ResourceState, known: PlainProperties, live: LiveSecrets): ResourceState {
   return {
     ...state,
     inputs: wrapSecrets(state.inputs, known),
     outputs: wrapSecrets(state.outputs, known),
     // Mask the reasons too, because the engine stores them in its state. A reason may quote a container's last log lines, and these
     // may include secrets from its command line.
-    reasons: state.reasons.map((reason) => printable(maskSecrets(reason, known))),
+    reasons: state.reasons.map((reason) => printable(live.mask(maskSecrets(reason, known)))),
   };
 }

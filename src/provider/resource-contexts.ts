@@ -6,6 +6,7 @@ import { withWordedHint } from "../core/errors";
 import { stringsAt } from "../core/json";
 import { isHandWritten } from "../runs/hand-written";
 import { openRecorder, type RequestedRun } from "../runs/record/recorder";
+import { LiveSecrets } from "../runs/state/live-secrets";
 import { hasSecretAt, maskSecrets, type PlainProperties } from "../runs/state/property-value";
 import type { EngineLog } from "./engine-log";
 import type { ResourceContext } from "./resource";
@@ -28,6 +29,7 @@ export class ResourceContexts {
   private readonly reads = new Map<string, string>();
   /** URN -> the outputs with which the resource was read. Check does not get them. */
   private readonly outputs = new Map<string, PlainProperties | undefined>();
+  readonly liveSecrets = new LiveSecrets();
   private readonly checked = new Set<string>();
   /** The stack's `quorate:` config keys, without that prefix. Undefined until the engine has configured the provider. */
   configKeys: readonly string[] | undefined;
@@ -39,11 +41,11 @@ export class ResourceContexts {
 
   open(call: ResourceCall): ResourceContext {
     const { urn, phase, recorded, run, ignoreChanges } = call;
-    const { configKeys } = this;
+    const { configKeys, liveSecrets } = this;
     if (phase === "read") this.outputs.set(urn, recorded);
     const known = knownOf(call);
     rememberSecrets(known.flatMap(({ secretTexts }) => secretTexts));
-    const mask = (text: string): string => known.reduce(maskSecrets, text);
+    const mask = (text: string): string => liveSecrets.mask(known.reduce(maskSecrets, text));
     const type = tokenOf(urn).replace("quorate:index:", "");
     const accept = [...(stringsAt(call.inputs.value, "accept") ?? []), ...(run?.order.accept ?? [])];
     const resource = {
@@ -61,6 +63,7 @@ export class ResourceContexts {
       },
       status: (message) => this.engineLog.log(urn, "info", mask(message), true),
       isSecret: (path) => known.some((properties) => hasSecretAt(properties, path)),
+      liveSecrets,
       isCancelled: this.isCancelled,
       audience: {
         nodeOptions: requested?.nodeOptions,

@@ -14,6 +14,7 @@ import { diffProperties, type PropertyChange } from "../core/property-diff";
 import type { EtcdRestore } from "../etcd/declaration";
 import type { RestoreFiles } from "../etcd/restore-files";
 import type { RunRecorder } from "../runs/record/recorder";
+import type { LiveSecrets } from "../runs/state/live-secrets";
 import { firstReasons } from "./problems";
 
 export type LogSeverity = "debug" | "info" | "warning" | "error";
@@ -27,6 +28,8 @@ export interface ResourceContext {
   status(message: string): Promise<void>;
   /** Checks whether the input at this property path is or contains a secret. */
   isSecret(path: string): boolean;
+  /** The secrets on the nodes. The log and the record mask them. */
+  readonly liveSecrets?: LiveSecrets;
   /** True once the operator has asked to stop. */
   isCancelled(): boolean;
   /** The reader of next steps. Default: `quorate up` on a stack config file. */

@@ -206,7 +206,7 @@ class Provider {
     const live = await type.read(isForeign ? declarationOf(type, inputs.value) : inputs.value, context);
     const secretPaths = [...inputs.secretPaths, ...outputs.secretPaths];
     const secretTexts = [...inputs.secretTexts, ...outputs.secretTexts];
-    const state = withProblems(withSecrets(live, { ...inputs, secretPaths, secretTexts }));
+    const state = withProblems(withSecrets(live, { ...inputs, secretPaths, secretTexts }, this.contexts.liveSecrets));
     // A `get` or an import only reads, so an unhealthy resource is a warning, not an error.
     if (isForeign) await context.log("warning", ...state.reasons);
     else if (state.reasons.length > 0) throw initFailedError(request.getId(), state);
@@ -260,7 +260,11 @@ class Provider {
     const known = withRecordedDigests(call.inputs, call.recorded);
     const update = async (run: RequestedRun | undefined): Promise<ResourceState> => {
       const context = this.contexts.open({ ...call, run });
-      return withSecrets(await withHintFor(context, type.converge(call.inputs.value, context)), known);
+      return withSecrets(
+        await withHintFor(context, type.converge(call.inputs.value, context)),
+        known,
+        this.contexts.liveSecrets,
+      );
     };
     if (call.run !== undefined || recordUpdate === undefined) return update(call.run);
     return recordUpdate(call.urn, update, () => this.isCancelled);

@@ -9,6 +9,7 @@ import type { LabHost } from "./lab/lab";
 export type Markers = Readonly<Record<string, string>>;
 
 const depthMax = 4;
+const gzipMagic = Buffer.from([0x1f, 0x8b, 0x08]);
 const tarBlockBytes = 512;
 
 /** Returns a line of a PEM key that the key's certificate does not contain. */
@@ -36,7 +37,8 @@ function attempt(unpack: () => Buffer): readonly Buffer[] {
 function layersOf(bytes: Buffer): readonly Buffer[] {
   const layers: Buffer[] = [];
   const text = bytes.toString("latin1");
-  for (const { index } of text.matchAll(/\x1f\x8b\x08[\0\x08]/g)) layers.push(...gunzipAt(bytes, index));
+  for (let at = bytes.indexOf(gzipMagic); at >= 0; at = bytes.indexOf(gzipMagic, at + 1))
+    layers.push(...gunzipAt(bytes, at));
   for (let at = 0; at < bytes.length; at += tarBlockBytes)
     if (text.startsWith("\x28\xb5\x2f\xfd", at)) layers.push(...attempt(() => zstdDecompressSync(bytes.subarray(at))));
   const words = text.match(/[A-Za-z0-9+/]{40,}/g) ?? [];

@@ -1,13 +1,14 @@
 // Opens the archive that a restore uses for a node: the node's own, or the shared part of another node's.
 
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { idOf } from "../../certificates/pem";
 import type { Lender } from "../../control-plane/backup-files";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { identityOf } from "../../control-plane/plan/certificates/names";
-import { replaceFile } from "../../core/durable-file";
 import { inputError } from "../../core/errors";
 import { mapStrings } from "../../core/json";
 import type { RestoreFiles } from "../../etcd/restore-files";
@@ -68,11 +69,8 @@ export async function openNodeArchive(
   if (source.from === undefined || certificates === undefined) return { ...archive, ...source, ...common };
 
   const borrowed = await borrowFiles({ controlPlane, node, packed, contents: archive.contents, renames });
-  const file = `${source.file}.${borrowed.sha256.slice(0, 16)}`;
-  const temporary = `${file}.${encodeURIComponent(node)}.part`;
-  rmSync(temporary, { force: true });
-  const create = () => writeFileSync(temporary, borrowed.packed, { mode: 0o600, flag: "wx" });
-  replaceFile(file, create, { backup: false, sync: false, temporary });
+  const file = join(borrowedDirectory(), `${borrowed.sha256}.tar.gz`);
+  if (!existsSync(file)) writeFileSync(file, borrowed.packed, { mode: 0o600 });
   const rename = <T>(value: T): T => mapStrings(value, (text) => renamed(text, renames)) as T;
   const models = certificates.certificates.map((certificate) => ({
     ...certificate,
@@ -84,6 +82,18 @@ export async function openNodeArchive(
   }));
   const lender = { node: source.from, kubeletName, certificates: { ...certificates, certificates: models } };
   return { ...(await unpack(borrowed.packed, file)), file, sha256: borrowed.sha256, ...common, lender };
+}
+
+let directory: string | undefined;
+
+/** The steps of a plan name these archives, so they are kept until the process exits. */
+function borrowedDirectory(): string {
+  if (directory === undefined) {
+    const { path, remove } = scratchDirectory();
+    process.once("exit", remove);
+    directory = path;
+  }
+  return directory;
 }
 
 function readChecked({ file, sha256 }: Source): Buffer {

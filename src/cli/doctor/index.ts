@@ -9,6 +9,7 @@ import { recoveryStatus, withoutRepeatedNotes } from "../../control-plane/plan/r
 import { type Audience, advice, allWorded, quorate, worded } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { Finding } from "../../core/finding";
+import type { JsonValue } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { commandWords } from "../../core/next-action";
 import { chooseNextStep } from "../../core/next-step";
@@ -27,6 +28,8 @@ import { examineClusters } from "../../runs/doctor/clusters";
 import type { NamedDeployment } from "../../runs/doctor/deployment";
 import type { RestoreOffer } from "../../runs/doctor/restore-offers";
 import { type DeploymentDiagnosis, doctorResult } from "../../runs/doctor/result";
+import { maskEntry } from "../../runs/record/secrets";
+import { LiveSecrets } from "../../runs/state/live-secrets";
 import { startObservingBackups } from "../../runs/state/newest-backup";
 import {
   type CommandContext,
@@ -97,14 +100,14 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   const audience: Audience = examined.isOfStack
     ? { isHandWritten: hasHandWrittenProgram(location), location: typedLocation(context, options) }
     : { nodeOptions: nodes };
-  const { result, observations, declarable, offers } = await diagnose(
+  const { result, observations, declarable, offers, mask } = await diagnose(
     { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout), audience },
     new WaitingIndicator(context.stderr),
     options.preflight === true
       ? (require("../../runs/doctor/preflight") as typeof import("../../runs/doctor/preflight"))
       : undefined,
   );
-  writeOutputFiles(context, options, result, observations);
+  writeOutputFiles(context, options, result, observations, mask);
   // Without a project, no `up` follows a restore. During an outage, even an expired copy may be the last one.
   if (result.exitCode === exitCodes.asWanted) {
     const { removeExpiredCopies } =
@@ -192,16 +195,24 @@ export async function diagnose(
   });
   const faults = { findings, symptoms: ofNodes.flatMap(({ symptoms }) => symptoms) };
   const summary = doctorResult(observations, faults, seen, nodes.manifestDirectory, compare?.(observations));
+  const live = new LiveSecrets();
+  for (const observation of observations) {
+    const site = examined.declared.find(({ controlPlane }) => Object.hasOwn(controlPlane.nodes, observation.node));
+    live.note(observation, site?.controlPlane);
+  }
   const result = {
     ...summary,
-    findings: allWorded(summary.findings, audience).map(withoutSnippet),
+    findings: allWorded(summary.findings, audience)
+      .map(withoutSnippet)
+      .map((finding) => maskEntry(finding as JsonValue, live.mask) as typeof finding),
     ...(next && { next: withoutSnippet(worded(next, audience)) }),
     seconds,
     ...knownFields({ backup: oldestBackup(stored), service: clusters.length === 1 ? clusters[0]?.service : undefined }),
     ...(Object.keys(details).length > 0 && { details }),
   };
   const offers = ofNodes.flatMap((cluster) => cluster.offers ?? []);
-  return { result, observations, declarable, offers };
+  const mask = (text: string) => examined.declared.reduce((masked, site) => site.mask(masked), live.mask(text));
+  return { result, observations, declarable, offers, mask };
 }
 
 /** A result has the lines to paste only in `nextStep`. */
@@ -216,6 +227,7 @@ function writeOutputFiles(
   { report, bundle, anonymous }: DoctorOptions,
   result: RunResult,
   observations: readonly NodeObservation[],
+  mask: (text: string) => string,
 ): void {
   if (report !== undefined) {
     const { renderReport } = require("../../reports/text/html") as typeof import("../../reports/text/html");
@@ -229,7 +241,7 @@ function writeOutputFiles(
   if (bundle === undefined) return;
   const { bundleFiles, writeBundle } = require("../../runs/doctor/bundle") as typeof import("../../runs/doctor/bundle");
   const file = resolve(context.cwd, bundle);
-  writeBundle(file, bundleFiles(result, observations, { isAnonymous: anonymous === true }));
+  writeBundle(file, bundleFiles(result, observations, { isAnonymous: anonymous === true, mask }));
   context.stderr.write(`wrote ${file}; review it before you share it\n`);
 }
 

@@ -77,7 +77,7 @@ export async function adoptSettings(session: CommandSession, differences: readon
   // guard: adopt-invalid-settings
   if (issue !== undefined) throw byHand(site.mask(`${issue.path.join(".")}: ${issue.message}`));
 
-  const location = { ...locate(context, options, stack.name), isPrivate: options.derived !== undefined };
+  const location = locate(context, options, stack.name);
   const stored = files.length === 0 ? undefined : await openNodeFiles(location, stack, site.resource);
   const tree = await stored?.plan(
     controlPlane,

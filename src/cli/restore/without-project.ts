@@ -102,7 +102,7 @@ async function writeDerived(
       stack: derivedStack,
       etcd: true,
       files: false,
-      passphrase: { env: {}, isPrivate: true },
+      passphrase: { env: project.environment },
       certificates: derivation.getsCaKey ? "always" : true,
       ifBroken: "restore",
       consents: sourceConsents(options),

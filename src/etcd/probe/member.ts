@@ -1,6 +1,7 @@
 // Builds a declared member's observation from its node's probe output. Each section of the output is parsed once. The runner (monit,
 // systemd or static pod) determines how to read the service state and the definition (the job, unit or manifest that starts etcd).
 
+import { withoutKeys } from "../../core/key-text";
 import { knownFields } from "../../core/known-fields";
 import { ParseCache } from "../../core/parse-cache";
 import { finishedSection, type ProbeSections, recordsOf, valuesOf } from "../../core/probe-output";
@@ -91,7 +92,7 @@ export function parseMemberSections(
       parseCertificates(sections.certificates),
     ),
     snapshots: parseSnapshots(sections.snapshots),
-    logTail: parseLogTail(sections.log),
+    logTail: parseLogTail(sections.log).map(withoutKeys),
   };
 }
 

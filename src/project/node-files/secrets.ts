@@ -12,15 +12,11 @@ import type { FileTree } from "../../nodes/files/tree/tree";
 
 export const secretFilesKey = "quorate:secretFiles";
 
-export type PassphraseSource = Pick<StackLocation, "env" | "askPassphrase"> & {
-  /** Set for the private project of a restore, which is protected by its directory's mode. */
-  readonly isPrivate?: boolean;
-};
+export type PassphraseSource = Pick<StackLocation, "env" | "askPassphrase">;
 
 /** Returns undefined if there is no passphrase. An empty one counts as none, because it protects nothing. */
 export async function findCrypter(source: PassphraseSource, salt: string | undefined): Promise<Crypter | undefined> {
   const { env, askPassphrase } = source;
-  if (source.isPrivate === true) return openCrypter("", salt);
   if (!env.PULUMI_CONFIG_PASSPHRASE && !env.PULUMI_CONFIG_PASSPHRASE_FILE && !askPassphrase) return undefined;
   const passphrase = await passphraseFor(source, salt === undefined);
   return passphrase === "" ? undefined : openCrypter(passphrase, salt);

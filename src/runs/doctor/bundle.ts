@@ -7,6 +7,7 @@ import { stripVTControlCharacters } from "node:util";
 import { privateDirectory } from "../../adapters/private-directory";
 import { inputError } from "../../core/errors";
 import { type JsonValue, mapStrings, mapValues } from "../../core/json";
+import { withoutKeys } from "../../core/key-text";
 import { withoutPasswords } from "../../core/password";
 import type { NodeObservation } from "../../nodes/observation";
 import type { RunResult } from "../../reports/run-result";
@@ -14,21 +15,24 @@ import { reportOfDoctor } from "../../reports/text/doctor-report";
 import { renderReport } from "../../reports/text/html";
 import { renderAnswer } from "../../reports/text/result-text";
 import { currentRunAuthor } from "../../stack/run-history";
+import { maskEntry } from "../record/secrets";
 import { createAnonymizer } from "./anonymizer";
 
 interface BundleOptions {
   /** Replaces node names, host names and addresses consistently across all files. */
   readonly isAnonymous: boolean;
+  /** Masks the secrets that only the stack or the manifests reveal as such. Default: there are none. */
+  readonly mask?: (text: string) => string;
 }
 
 /** Returns the contents of the archive by file name. */
 export function bundleFiles(
   result: RunResult,
   observations: readonly NodeObservation[],
-  { isAnonymous }: BundleOptions,
+  { isAnonymous, mask = (text) => text }: BundleOptions,
 ): Readonly<Record<string, string>> {
   const clean = (value: unknown) => withoutPasswords(JSON.parse(JSON.stringify(value, withoutFileText)) as JsonValue);
-  const redacted = clean({ result, observations });
+  const redacted = mapStrings(maskEntry(clean({ result, observations }), mask), withoutKeys);
   const names = isAnonymous ? createAnonymizer(observations, JSON.stringify(redacted)) : undefined;
   const { result: report, observations: seen } = (names === undefined
     ? redacted
@@ -88,7 +92,7 @@ function explain(names: readonly string[], isAnonymous: boolean): string {
         `  ${name}${name.startsWith("seen/") ? ": manifests, states, certificates and errors of one node" : ""}`,
     ),
     "",
-    "No private key was copied from any node. Anything that looks like a password or token is replaced with [secret].",
+    "No private key was copied from any node. Anything that looks like a key, password or token is replaced with [secret].",
     isAnonymous
       ? "Node names, host names and addresses are anonymized, consistently across all files."
       : "Names and addresses are not anonymized. To anonymize them, run `quorate doctor --bundle FILE --anonymous`.",

@@ -9,6 +9,7 @@ import { withRetiredNodes } from "../../control-plane/change-members";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
+import type { LiveSecrets } from "../state/live-secrets";
 import { shellRecords } from "./bosh";
 import { operatorSources } from "./director";
 import { withLocalCopies } from "./local-copies";
@@ -57,13 +58,22 @@ export async function openNodes(
 export async function withNodes<T>(
   open: OpenNodes,
   controlPlane: ControlPlaneDeclaration,
-  context: { log(severity: "info", note: string): Promise<void>; readonly probeTimeoutSeconds?: number | undefined },
+  context: {
+    log(severity: "info", note: string): Promise<void>;
+    readonly probeTimeoutSeconds?: number | undefined;
+    readonly liveSecrets?: LiveSecrets;
+  },
   use: (opened: OpenedNodes) => Promise<T>,
 ): Promise<T> {
   const probed = overrideProbeTimeout(controlPlane, context.probeTimeoutSeconds);
   const opened = await open(probed, (note) => void context.log("info", note));
+  const observe: NodeAccess["observe"] = async (...args) => {
+    const observation = await opened.nodes.observe(...args);
+    context.liveSecrets?.note(observation, controlPlane);
+    return observation;
+  };
   try {
-    return await use(opened);
+    return await use({ ...opened, nodes: { ...opened.nodes, observe } });
   } finally {
     await opened.nodes.close();
   }

@@ -1,7 +1,7 @@
 // The private project of a restore that has none. Every run derives a new one. Only an unfinished restore of release 0.3.0 or earlier
 // needs its old project, because it has left no record on the nodes.
 
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
@@ -26,7 +26,11 @@ export const derivedStack = "prod";
 const resumableMs = 24 * 3600 * 1000;
 
 export class DerivedProject {
-  private constructor(readonly folder: string) {}
+  /** The projects of earlier releases have an empty passphrase. */
+  private constructor(
+    readonly folder: string,
+    private readonly passphrase = "",
+  ) {}
 
   /** Returns the project of the newest such restore on these nodes, if that restore has not finished. */
   static findUnfinished(env: NodeJS.ProcessEnv, nodes: ControlPlaneDeclaration): DerivedProject | undefined {
@@ -37,17 +41,21 @@ export class DerivedProject {
     return newest?.progress() === "unfinished" ? newest : undefined;
   }
 
-  /** Writes a project without a stack. It holds its own state. */
+  /** Writes a project without a stack. It holds its own state. Its passphrase is never stored, so its secrets end with the command. */
   static create(env: NodeJS.ProcessEnv, nodes: ControlPlaneDeclaration): DerivedProject {
     const folder = path.join(parentOf(env, nodes), `run-${new Date().toISOString().replace(/[-:.]/g, "")}`);
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     writeProject(folder, { name: "restore", backend: { url: `file://${folder}` } });
-    return new DerivedProject(folder);
+    return new DerivedProject(folder, randomBytes(32).toString("hex"));
   }
 
-  /** Only the directory's mode protects the stack's secrets, so that any later run can resume. The user's own settings for other projects must not apply. */
+  /** The user's own settings for other projects must not apply. */
   get environment(): Readonly<Record<string, string>> {
-    return { PULUMI_CONFIG_PASSPHRASE: "", PULUMI_BACKEND_URL: `file://${this.folder}`, PULUMI_STACK: derivedStack };
+    return {
+      PULUMI_CONFIG_PASSPHRASE: this.passphrase,
+      PULUMI_BACKEND_URL: `file://${this.folder}`,
+      PULUMI_STACK: derivedStack,
+    };
   }
 
   /** `unused`: no node was changed from this project. */
@@ -78,7 +86,7 @@ export class DerivedProject {
   }
 
   /**
-   * Writes an ordinary project with the same declaration, and without this project's state and empty passphrase.
+   * Writes an ordinary project with the same declaration, and without this project's state and passphrase.
    * Returns false, and writes nothing, if the manifests have credentials and `source` has no passphrase for them.
    */
   async copyTo(folder: string, source: PassphraseSource): Promise<boolean> {

@@ -22,7 +22,7 @@ export interface PlainProperties {
 }
 
 /** Masks every secret string of the properties in a message, including its Markdown-escaped form. */
-export function maskSecrets(message: string, { secretTexts }: PlainProperties): string {
+export function maskSecrets(message: string, { secretTexts }: Pick<PlainProperties, "secretTexts">): string {
   return secretTexts.reduce((masked, secret) => replaceEscaped(masked, secret, "[secret]"), message);
 }
 

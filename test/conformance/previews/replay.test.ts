@@ -88,7 +88,7 @@ describe("the plugin, called as in a recorded `pulumi preview`", () => {
     command[0] = { [signatureKey]: secretSignature, value: "hidden-program" };
     await send("Update", request);
     expect(log()).to.contain('spec.containers[0].command[0]: "[secret]" => "[secret]"');
-    expect(log()).not.to.contain("hidden-program");
+    expect(log()).not.to.match(/hidden-program|kube-schedulerrrr/);
   });
 
   it("repairs all but the ignored service if only the option names it", async () => {

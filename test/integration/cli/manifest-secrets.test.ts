@@ -141,9 +141,11 @@ describe("credentials in manifests", function () {
   it("are secrets in the project of a restore, which is kept only with a passphrase", async () => {
     await site.inject(...names.map((node) => set(node, ["env"], env)));
     const derived = DerivedProject.create({ XDG_STATE_HOME: at("state") }, nodes());
-    await capture(derived.folder, { env: {}, isPrivate: true });
+    await capture(derived.folder, { env: derived.environment });
     await createStack({ cwd: derived.folder, stack: "prod", env: derived.environment });
     expect(filesWithCanary("state")).to.deep.equal([]);
+    const empty = { cwd: derived.folder, stack: "prod", env: { ...derived.environment, PULUMI_CONFIG_PASSPHRASE: "" } };
+    expect(await openSecretValues(findStack(empty), empty).catch(String)).to.match(/passphrase/i);
     expect(await derived.copyTo(at("kept"), { env: {} })).to.equal(false);
     expect(fs.existsSync(at("kept"))).to.equal(false);
     const location = { cwd: at("kept"), stack: "prod", env: site.project.environment };

@@ -1,6 +1,6 @@
 // Keeps secrets out of sudo's I/O log before the first change. The adapters refuse each single transfer (src/adapters/sudo-log-guard.ts).
 
-import { acceptRisks, advice, bareKey } from "../../../core/advice";
+import { advice, bareKey } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import { blockedError } from "../../../core/errors";
 import { type Finding, note } from "../../../core/finding";
@@ -80,7 +80,7 @@ export function refuseLoggedNodes(logged: readonly LoggedNode[]): void {
   const rules = [...new Set(logged.map(({ log }) => excludeFromSudoLog(log)))].join(", and ");
   const nodes = logged.map(({ node }) => node).join(", ");
   throw blockedError(`sudo on ${nodes} records input or output, and its log would get secrets`, [], {
-    hint: advice`${rules}; to go ahead anyway, ${acceptRisks(risks.map(({ id }) => id))}`,
+    hint: `${rules}; if the log may hold keys and etcd's data, run the same command with \`${risks.map(({ id }) => `--accept ${id}`).join(" ")}\``,
     risks,
   });
 }
