@@ -104,6 +104,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
 const madeOfSteps = [
   "etcd/etcd-plan",
   "control-plane/step",
+  "control-plane/secret-steps",
   "control-plane/control-plane-plan",
   "control-plane/node-access",
   "backup/backup-store",

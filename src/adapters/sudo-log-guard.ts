@@ -7,7 +7,7 @@ import { declaredSecretsOf, movesSecret } from "../control-plane/secret-steps";
 import type { Step } from "../control-plane/step";
 import { etcdLoginOf } from "../etcd/login";
 import type { NodeObservation } from "../nodes/observation";
-import { excludeFromSudoLog, type LoggedLogin, type SudoLog, nameSudoLogRisk } from "../nodes/sudo-log";
+import { excludeFromSudoLog, type LoggedLogin, nameSudoLogRisk, type SudoLog } from "../nodes/sudo-log";
 import { type ScriptLink, withEtcdctlLogin } from "./etcd-client/etcdctl-login";
 import { knownSecrets } from "./known-secrets";
 import type { NodeShell, SectionsRequest } from "./node-shell";

@@ -36,5 +36,7 @@ function looksRandom(word: string): boolean {
   const share = (pattern: RegExp): number => (word.match(pattern)?.join("").length ?? 0) / word.length;
   const isPadded = word.endsWith("=") && word.length % 4 === 0;
   const hasBothCases = share(/[A-Z]/g) > 0.05 && share(/[a-z]/g) > 0.05;
-  return word.length >= (isPadded ? 24 : 32) && hasBothCases && share(/[A-Z]?[a-z]{4,}|[A-Z\d_]{8,}|[\da-f]{12,}/g) < 0.6;
+  return (
+    word.length >= (isPadded ? 24 : 32) && hasBothCases && share(/[A-Z]?[a-z]{4,}|[A-Z\d_]{8,}|[\da-f]{12,}/g) < 0.6
+  );
 }

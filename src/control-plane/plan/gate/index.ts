@@ -70,8 +70,8 @@ export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
   );
   return {
     steps: [...held, ...plan.steps.filter(isIdlePause), ...later],
-    blockers: [...verdict.blockers, ...logged.blockers],
-    notes: logged.notes,
+    blockers: [...verdict.blockers, ...(logged.blockers ?? [])],
+    notes: logged.notes ?? [],
     deferred: later.map((step) => ({ ...step, isForecast: true })),
   };
 }

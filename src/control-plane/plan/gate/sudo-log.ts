@@ -5,11 +5,19 @@ import type { Consents } from "../../../core/consent";
 import { blockedError } from "../../../core/errors";
 import { type Finding, note } from "../../../core/finding";
 import type { NodeObservation } from "../../../nodes/observation";
-import { excludeFromSudoLog, type SudoLog, sudoLogCode, sudoLogRisk, sudoLogScope, nameSudoLogRisk } from "../../../nodes/sudo-log";
+import {
+  excludeFromSudoLog,
+  nameSudoLogRisk,
+  type SudoLog,
+  sudoLogCode,
+  sudoLogRisk,
+  sudoLogScope,
+} from "../../../nodes/sudo-log";
 import { aboutNode, type Blocker, type Plan } from "../../control-plane-plan";
 import { movesSecret } from "../../secret-steps";
 import { type Step, stepKind } from "../../step";
 import type { PassFacts } from "../holds/facts";
+import type { PlanHold } from "../holds/hold";
 
 interface LoggedNode {
   readonly node: string;
@@ -17,18 +25,26 @@ interface LoggedNode {
 }
 
 /** Returns the nodes whose sudo logs without consent. Lists the accepted risks of the others in `consents`. */
-export function findLoggedNodes(observations: readonly NodeObservation[], consents?: Pick<Consents, "about">): readonly LoggedNode[] {
+export function findLoggedNodes(
+  observations: readonly NodeObservation[],
+  consents?: Pick<Consents, "about">,
+): readonly LoggedNode[] {
   return observations.flatMap((observation) => {
     const { node } = observation;
     const log = observation.kind === "observed" ? observation.sudoLog : undefined;
-    if (log === undefined || consents?.about(sudoLogScope(log)).accepts(sudoLogRisk(node, log)) === true || log.isAccepted) return [];
+    if (
+      log === undefined ||
+      consents?.about(sudoLogScope(log)).accepts(sudoLogRisk(node, log)) === true ||
+      log.isAccepted
+    )
+      return [];
     return [{ node, log }];
   });
 }
 
 /** Holds the steps that would move a secret through a log. */
 // guard: plan-secret-in-sudo-log
-export function holdLoggedSecrets({ steps }: Plan, { observations, consents }: PassFacts) {
+export function holdLoggedSecrets({ steps }: Plan, { observations, consents }: PassFacts): PlanHold {
   const held: Step[] = [];
   const blockers: Blocker[] = [];
   const notes: Finding[] = [];
