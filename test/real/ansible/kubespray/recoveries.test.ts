@@ -1,6 +1,6 @@
 // Checks with real Ansible and real etcd that recover.sh recovers the hosts with all their data.
 
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import type { EtcdFacts, RecoveryRequest } from "../../../../src/kubespray/recovery";
@@ -15,7 +15,7 @@ describe("a kubespray recovery with real Ansible and real etcd", function () {
     const result = await suite.bench.recoverByQuorate(request, facts);
     expect(result.exitCode, result.stdout + result.stderr).to.equal(0);
   }
-  const preserved = () => readFileSync(join(suite.folder, "out/preserved/etcd-snapshot.db"), "latin1");
+  const preserved = (index: number) => suite.host(index).run("cat /var/lib/quorate/*/etcd-snapshot.db | tr -cd '[:print:]'");
 
   const cases: readonly LabCase[] = [
     {
@@ -26,7 +26,7 @@ describe("a kubespray recovery with real Ansible and real etcd", function () {
         await loseControlPlane(suite.host(0));
         await recover({ brokenControlPlane: ["node1"] }, facts);
         await suite.expectRecovered(["etcd2", "etcd3", "node1"]);
-        expect(preserved()).to.contain("key299");
+        expect(await preserved(1)).to.contain("key299");
         expect(await suite.host(2).run("cat /etc/kubernetes/admin.conf")).to.contain(suite.host(1).address);
       },
     },
@@ -39,7 +39,7 @@ describe("a kubespray recovery with real Ansible and real etcd", function () {
           await suite.bench.reprovision(0, 1);
           await recover({ brokenEtcd: ["node1", "node2"], source: { kind: "survivor", host: "node3" } });
           await suite.expectRecovered(["node1", "node2", "etcd3"]);
-          expect(preserved()).to.contain(`before-outage-${outage}`);
+          expect(await preserved(2)).to.contain(`before-outage-${outage}`);
           const { header, kvs } = JSON.parse(await suite.lab.etcdctl("get outage -w json", suite.host(0)));
           expect(atob(kvs[0].value)).to.equal(`before-outage-${outage}`);
           expect(header.revision, "watchers of the old revision must notice").to.be.greaterThan(outage * 1e9);

@@ -78,7 +78,7 @@ describe("quorate up on a kubespray site", function () {
           const output = await stack.run("up", "--yes", "--skip-preview");
           expect(output).to.contain("resuming the recovery");
           await suite.expectRecovered(["etcd2", "etcd3", "node1"]);
-          expect(existsSync(join(suite.folder, "out", "preserved", "etcd-snapshot.db"))).to.equal(true);
+          await suite.host(1).run("test -s /var/lib/quorate/*/etcd-snapshot.db");
           await stack.run("preview", "--expect-no-changes");
         } finally {
           stack.project.remove();
