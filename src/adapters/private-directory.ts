@@ -43,7 +43,7 @@ export function scratchParent(): string {
 /** Creates a private directory for decrypted data. It is always in TMPDIR, which the operator may have chosen for its size or encryption. */
 export function scratchDirectory(): PrivateDirectory {
   try {
-    return createIn(tmpdir(), true);
+    return createIn(tmpdir());
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     throw inputError(
@@ -56,9 +56,9 @@ export function scratchDirectory(): PrivateDirectory {
   }
 }
 
-function createIn(given: string, isMarked = false): PrivateDirectory {
+function createIn(given: string): PrivateDirectory {
   const parent = resolve(given);
-  if (parents.size === 0) removeAbandoned(tmpdir());
+  if (!parents.has(parent)) removeAbandoned(parent);
   const path = mkdtempSync(join(parent, "quorate-"));
   // The exit command does not quote its arguments, so it gets only the generated names.
   const { names, removeAtEnd } = parents.get(parent) ?? {
@@ -66,10 +66,10 @@ function createIn(given: string, isMarked = false): PrivateDirectory {
     removeAtEnd: registerExitCommand(`cd ${quoteWord(parent)} && rm -rf`),
   };
   parents.set(parent, { names, removeAtEnd });
-  const own = isMarked ? [path, `${path}${ownerSuffix}`] : [path];
+  const own = [path, `${path}${ownerSuffix}`];
   for (const entry of own) names.add(basename(entry));
   removeAtEnd(names);
-  if (isMarked) writeFileSync(`${path}${ownerSuffix}`, JSON.stringify(thisProcess()), { mode: 0o600, flag: "wx" });
+  writeFileSync(`${path}${ownerSuffix}`, JSON.stringify(thisProcess()), { mode: 0o600, flag: "wx" });
   return {
     path,
     remove: () => {
@@ -79,7 +79,7 @@ function createIn(given: string, isMarked = false): PrivateDirectory {
   };
 }
 
-/** Removes the decrypted data of runs whose exit command never ran, as after a power loss or the kill of a whole job. */
+/** Removes the directories of runs whose exit command never ran, as after a power loss or the kill of a whole job. */
 function removeAbandoned(parent: string): void {
   const isOwn = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false })?.uid === process.getuid?.();
   for (const name of attempt(() => readdirSync(parent)) ?? []) {

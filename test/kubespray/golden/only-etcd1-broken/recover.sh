@@ -146,8 +146,9 @@ done
 
 cd "${KUBESPRAY_DIR:-.}"
 
+# The copies in preserved/ are not encrypted, and the host that made them still has them.
 remove_working_files() {
-  rm -rf "$here/decrypted" "$here/fact-cache"
+  rm -rf "$here/decrypted" "$here/preserved" "$here/fact-cache"
 }
 
 if [ -e "$here/finished" ]; then
@@ -215,7 +216,6 @@ print_result() {
     printf '\n%s\n' "The recovery finished. Left for you:"
     printf '  - %s\n' 'In hosts.ini, set etcd_member_name=cp1 for cp1.'
     printf '  - %s\n' 'If a Quorate project declares this cluster, run in it: quorate capture --update --inventory hosts.ini'
-    [ ! -d "$here/preserved" ] || echo "$here/preserved has the cluster's keys. Delete it when you no longer need it."
   elif [ "$only_preflight" = no ] && [ -e "$here/started" ]; then
     printf '\n%s\n' "The recovery did not finish. Fix the error above, then run $here/recover.sh again to resume it." >&2
   fi
