@@ -15,7 +15,8 @@ describe("a kubespray recovery with real Ansible and real etcd", function () {
     const result = await suite.bench.recoverByQuorate(request, facts);
     expect(result.exitCode, result.stdout + result.stderr).to.equal(0);
   }
-  const preserved = (index: number) => suite.host(index).run("cat /var/lib/quorate/*/etcd-snapshot.db | tr -cd '[:print:]'");
+  const preserved = (index: number) =>
+    suite.host(index).run("cat /var/lib/quorate/*/etcd-snapshot.db | tr -cd '[:print:]'");
 
   const cases: readonly LabCase[] = [
     {

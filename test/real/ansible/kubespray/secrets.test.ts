@@ -62,11 +62,15 @@ describe("a Secret and the keys of the CAs, in a kubespray recovery", function (
 
   it("are not left by the recovery of all hosts from an encrypted backup", async () => {
     // The fake control plane runs no pods, so `init` gets only its keys.
-    for (const host of suite.lab.hosts) await host.run("systemctl disable --now kubelet; rm /etc/kubernetes/manifests/*");
+    for (const host of suite.lab.hosts)
+      await host.run("systemctl disable --now kubelet; rm /etc/kubernetes/manifests/*");
     const nodes = suite.lab.hosts.map(({ name }) => `-n ${name}=root@${name}`).join(" ");
     const policy = `--backup-to ${user.at("store")} --backup-key key.txt`;
     await user.expect(0, `quorate init site ${nodes} --ssh-config ${suite.lab.sshConfig} ${policy}`);
-    await user.expect(0, "cd site && export PULUMI_CONFIG_PASSPHRASE=x && quorate stack init prod && quorate backup create");
+    await user.expect(
+      0,
+      "cd site && export PULUMI_CONFIG_PASSPHRASE=x && quorate stack init prod && quorate backup create",
+    );
     await suite.bench.reprovision(0, 1, 2);
     for (const host of suite.lab.hosts) await loseControlPlane(host);
     const all = "node1,node2,node3";
