@@ -1,6 +1,7 @@
-// The error for a full disk on the operator's machine. It must not be reported as damaged data, a faulty node or a missing permission.
+// Finds and reports a full disk on the operator's machine. It must not be reported as damaged data, a faulty node or a missing permission.
 
-import { dirname, relative } from "node:path";
+import { existsSync, statfsSync, statSync } from "node:fs";
+import { dirname, relative, resolve } from "node:path";
 import { isRecoveryError, RecoveryError } from "../core/errors";
 import { scratchParent } from "./private-directory";
 
@@ -26,4 +27,12 @@ export function fullDiskError(cause: unknown, path: string): RecoveryError {
     cause,
     retriable: false,
   });
+}
+
+/** Describes the disk of a directory that may not exist yet. Returns undefined for a file system that reports no sizes. */
+export function diskOf(directory: string) {
+  let existing = resolve(directory);
+  while (!existsSync(existing)) existing = dirname(existing);
+  const { blocks, bavail, bsize } = statfsSync(existing);
+  return blocks === 0 ? undefined : { directory, device: statSync(existing).dev, freeBytes: bavail * bsize };
 }

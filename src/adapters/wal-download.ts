@@ -7,6 +7,7 @@ import { createGunzip } from "node:zlib";
 import { oneLine } from "../core/printable";
 import type { StepOutcome } from "../core/step";
 import { renderTemplate } from "../core/template";
+import { throwIfFull } from "./disk-full";
 import { type RunScript, transferSecondsMax } from "./script-run";
 
 /** Copies the WAL files of `directory` on the node into the local directory `into`. The last record may be cut off. */
@@ -40,15 +41,16 @@ async function download(
   const output = createGunzip();
   const writing = pipeline(output, createWriteStream(path, { mode: 0o600, flags: "wx" })).then(
     () => undefined,
-    (error: Error) => error.message,
+    (error: Error) => error,
   );
   const run = await link.run(renderTemplate("etcd/probe/read-wal", source), transferSecondsMax, { output });
   // The stream is still open if the script never started.
   if (!output.writableEnded) output.destroy();
   const writeError = await writing;
+  throwIfFull(writeError, path);
   const isCopied = !("kind" in run) && run.exitCode === 0 && writeError === undefined;
   if (isCopied) return { kind: "done" };
-  const reasons = ["kind" in run ? run.message : oneLine(run.stderr), writeError].filter(Boolean).join("; ");
+  const reasons = ["kind" in run ? run.message : oneLine(run.stderr), writeError?.message].filter(Boolean).join("; ");
   const message = `could not copy ${join(source.directory, source.file)}: ${reasons || "the transfer did not finish"}`;
   return { kind: "failed", message };
 }

@@ -2,8 +2,10 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { fullDiskError, isDiskFull } from "../adapters/disk-full";
+import { diskOf, fullDiskError, isDiskFull } from "../adapters/disk-full";
+import { scratchParent } from "../adapters/private-directory";
 import { inputError, type RecoveryError } from "../core/errors";
+import { localStateDirectory } from "../core/state-directory";
 
 const reasons: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
@@ -18,22 +20,32 @@ const reasons: Readonly<Record<string, string>> = {
   EROFS: "read-only file system",
 };
 
+const hints: Readonly<Record<string, string>> = {
+  EDQUOT: "free up space on its disk",
+  ENOENT: "check the path, and that its directory exists",
+  ENOSPC: "free up space on its disk",
+};
+
 /** Converts a file system error to an input error. Returns undefined for any other error. */
 export function toFileInputError(error: unknown): RecoveryError | undefined {
   if (!(error instanceof Error)) return undefined;
   const { code = "", path: file, dest = file, syscall } = error as NodeJS.ErrnoException & { dest?: string };
-  if (syscall !== undefined && dest !== undefined && isDiskFull(error)) return fullDiskError(error, dest);
+  const full = syscall !== undefined && isDiskFull(error) ? (dest ?? fileOnFullDisk()) : undefined;
+  if (full !== undefined) return fullDiskError(error, full);
   const reason = Object.hasOwn(reasons, code) ? reasons[code] : undefined;
   // Errors on an open file descriptor do not include the path.
   const place = file ?? (syscall === "write" || syscall === "fsync" ? "the output file" : undefined);
   if (reason === undefined || place === undefined || syscall === undefined || syscall.startsWith("spawn"))
     return undefined;
-  return inputError(`could not access ${place} (${syscall}): ${reason}`, {
-    hint:
-      code === "ENOENT"
-        ? "check the path, and that its directory exists"
-        : "use a file or directory that the current user can read and write",
-  });
+  const hint = hints[code] ?? "use a file or directory that the current user can read and write";
+  return inputError(`could not access ${place} (${syscall}): ${reason}`, { hint });
+}
+
+/** Guesses the place of a write that has failed on an open file, from the directories that commands write to. */
+function fileOnFullDisk(): string | undefined {
+  const directories = [localStateDirectory(), scratchParent(), process.cwd()];
+  const full = directories.find((directory) => (diskOf(directory)?.freeBytes ?? Infinity) < 1024 * 1024);
+  return full && path.join(full, "file");
 }
 
 /**

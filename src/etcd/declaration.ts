@@ -208,7 +208,9 @@ export const etcdDeclarationSchema = z
       .describe("The etcd clients to stop while a lost cluster is restored. Default: the API servers."),
     storedSnapshots: word
       .optional()
-      .describe("The directory on the operator's machine for snapshots that are collected before a restore."),
+      .describe(
+        "The directory on the operator's machine for copies of etcd's data. Default: ~/.local/state/quorate/snapshots.",
+      ),
     keptSnapshots: word.optional().describe("The old name of `storedSnapshots`, from the first release."),
     restore: declaredRestoreSchema
       .optional()

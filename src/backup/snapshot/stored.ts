@@ -1,8 +1,9 @@
 // Lists the copies of etcd's data on the operator's machine. All clusters share one directory: the planner picks its cluster's copies
 // by their identity.
 
-import { existsSync, readdirSync, statfsSync, statSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { diskOf } from "../../adapters/disk-full";
 import { scratchParent } from "../../adapters/private-directory";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { StoredSnapshots } from "../../control-plane/plan/history";
@@ -62,13 +63,7 @@ export function storedSnapshotsOf(
 }
 
 function disksOf(directories: readonly string[]): CopyPlace["disks"] {
-  const disks = directories.flatMap((directory) => {
-    let existing = resolve(directory);
-    while (!existsSync(existing)) existing = dirname(existing);
-    const { blocks, bavail, bsize } = statfsSync(existing);
-    // Some network file systems report no sizes.
-    return blocks === 0 ? [] : [{ directory, device: statSync(existing).dev, freeBytes: bavail * bsize }];
-  });
+  const disks = directories.flatMap((directory) => diskOf(directory) ?? []);
   return disks.map(({ device, ...disk }) => ({
     ...disk,
     copies: disks.filter((other) => other.device === device).length,

@@ -12,18 +12,21 @@ import type { SnapshotOutcome } from "../director-access";
 import { openNodesByShells } from "./bosh-nodes";
 import type { ShellOptions } from "./instance-shell";
 
+type OnStored = (file: string) => void;
+
 /**
  * Returns a function that connects to the members of an instance group. Members are named by instance UUID. The caller must close the
  * connections. An unhealthy member never causes an exception. `snapshotDirectory` is on the operator's machine.
+ * `onStored` receives the path of each snapshot that is stored there.
  */
-export function etcdMembersViaShells(shells: ShellOptions, snapshotDirectory: string) {
+export function etcdMembersViaShells(shells: ShellOptions, snapshotDirectory: string, onStored: OnStored) {
   return async (deployment: string, group: string, etcd: EtcdDeclaration) => {
     const controlPlane = controlPlaneSchema.parse({
       nodes: nodesOf(deployment, group, Object.keys(etcd.members)),
       etcd,
     });
     const access = openNodesByShells(controlPlane, async () => shells);
-    return membersOf(access, snapshotDirectory);
+    return membersOf(access, snapshotDirectory, onStored);
   };
 }
 
@@ -34,10 +37,10 @@ export function nodesOf(deployment: string, group: string, ids: readonly string[
   );
 }
 
-export function membersOf(nodes: NodeAccess, snapshotDirectory: string) {
+export function membersOf(nodes: NodeAccess, snapshotDirectory: string, onStored: OnStored) {
   return {
     observe: (node: string) => nodes.observe(node),
-    storeSnapshot: (step: EtcdSaveSnapshotStep) => storeSnapshot(nodes, step, snapshotDirectory),
+    storeSnapshot: (step: EtcdSaveSnapshotStep) => storeSnapshot(nodes, step, snapshotDirectory, onStored),
     close: () => nodes.close(),
   };
 }
@@ -46,6 +49,7 @@ async function storeSnapshot(
   nodes: NodeAccess,
   step: EtcdSaveSnapshotStep,
   directory: string,
+  onStored: OnStored,
 ): Promise<SnapshotOutcome> {
   const saved = await nodes.apply(step);
   if (saved.kind !== "done") return { kind: "not-kept", message: saved.message };
@@ -56,9 +60,12 @@ async function storeSnapshot(
   const snapshot = stored?.files.find((candidate) => candidate.path === path);
   if (snapshot?.isVerified !== true) return { kind: "not-kept", message: `${path} could not be verified` };
   const { sha256 } = snapshot;
+  const file = join(directory, basename(path));
   const collected = await nodes.collect(
     { kind: "etcdCollectSnapshot", node, subject, reason, at, path, sha256 },
-    { path: join(directory, basename(path)) },
+    { path: file },
   );
-  return collected.kind === "done" ? { kind: "kept" } : { kind: "not-kept", message: collected.message };
+  if (collected.kind !== "done") return { kind: "not-kept", message: collected.message };
+  onStored(file);
+  return { kind: "kept" };
 }

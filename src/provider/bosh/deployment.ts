@@ -102,7 +102,7 @@ export function boshDeploymentResource(openBosh: OpenBosh, masters = new Masters
   async function repair(inputs: JsonObject, context: ResourceContext, earlier?: BoshConvergeOptions["earlier"]) {
     const { recorded } = context;
     const { declaration, access, outage } = declaredFor(inputs, context);
-    const opened = await openBosh(access);
+    const opened = await openBosh(access, (note) => void context.log("info", note));
     await context.log("info", ...(await opened.removeLeftUsers()));
     const record = context.openRecord(opened.clock);
     const { onEvent, ...progress } = boshProgress(context);

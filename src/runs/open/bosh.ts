@@ -3,6 +3,7 @@
 
 import { join } from "node:path";
 import { systemClock } from "../../adapters/system-clock";
+import { removeExpiredCopies } from "../../backup/snapshot/expiry";
 import { openQuorum } from "../../bosh/converge/quorum";
 import { openNodesByShells } from "../../bosh/director/bosh-nodes";
 import { etcdMembersViaShells, nodesOf } from "../../bosh/director/etcd-members";
@@ -24,6 +25,7 @@ import type { Clock } from "../../core/clock";
 import { inputError } from "../../core/errors";
 import { localStateDirectory } from "../../core/state-directory";
 import type { EtcdDeclaration } from "../../etcd/declaration";
+import { describeProtection } from "../../etcd/local-copy";
 import type { OpenDirector } from "./director";
 
 export interface BoshAccessInput {
@@ -45,7 +47,7 @@ export interface OpenedBosh {
 }
 
 /** Opens access to a deployment. @throws RecoveryError if the director's identity cannot be read. */
-export type OpenBosh = (input: BoshAccessInput) => Promise<OpenedBosh>;
+export type OpenBosh = (input: BoshAccessInput, notify?: (note: string) => void) => Promise<OpenedBosh>;
 
 /** Returns the store that tracks temporary ssh users on instances until they are removed. */
 export function shellRecords(): ShellRecords {
@@ -54,7 +56,7 @@ export function shellRecords(): ShellRecords {
 
 /** Returns a function that opens deployments, using `openDirector` to connect to their director. */
 export function openBoshFrom(openDirector: OpenDirector, clock: Clock = systemClock()): OpenBosh {
-  return async ({ director: access, deployment, etcds, snapshotDirectory }) => {
+  return async ({ director: access, deployment, etcds, snapshotDirectory }, notify) => {
     const director = openDirector(access);
     const { uuid } = await director.observeDirector();
     const shells: ShellOptions = {
@@ -67,7 +69,10 @@ export function openBoshFrom(openDirector: OpenDirector, clock: Clock = systemCl
     const quorum = openQuorum({
       etcds,
       discover: discoverEtcdViaShells(shells),
-      open: etcdMembersViaShells(shells, snapshots),
+      open: etcdMembersViaShells(shells, snapshots, (file) => {
+        notify?.(`etcd's snapshot is saved in ${file}; ${describeProtection(undefined)}`);
+        removeExpiredCopies(snapshots, Date.now());
+      }),
     });
     return {
       reach: { director, instances: openInstances(shells), quorum, isHolderAlive },

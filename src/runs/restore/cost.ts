@@ -2,6 +2,7 @@
 // stopped. If no member has any, it uses the newest state in the backup store.
 
 import { join } from "node:path";
+import { isDiskFull } from "../../adapters/disk-full";
 import { saveLiveSnapshot } from "../../backup/create/live-snapshot";
 import { findBackups } from "../../backup/repository/node-backups";
 import { type OpenedData, openData } from "../../backup/repository/open-data";
@@ -172,12 +173,12 @@ export async function costOfSurvivor(session: ObservedSession, node: string): Pr
   return diff === undefined ? { notes } : { notes, diff };
 }
 
-/** Returns undefined and adds a note if `read` fails. A comparison that cannot be made must not keep a cluster from being restored. */
+/** Returns undefined and adds a note if `read` fails. Only a full disk on this machine keeps the cluster from being restored. */
 async function orNote<T>(notes: string[], problem: string, read: () => Promise<T>): Promise<T | undefined> {
   try {
     return await read();
   } catch (error) {
-    if (!isRecoveryError(error) || error.code === "invariant") throw error;
+    if (!isRecoveryError(error) || error.code === "invariant" || isDiskFull(error)) throw error;
     notes.push(`${problem}: ${error.message}.`);
     return undefined;
   }

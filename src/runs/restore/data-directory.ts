@@ -2,6 +2,7 @@
 
 import { mkdirSync, rmSync } from "node:fs";
 import { join, posix } from "node:path";
+import { isDiskFull } from "../../adapters/disk-full";
 import { advice, quorate } from "../../core/advice";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
@@ -113,7 +114,7 @@ function readIfIntact<T>(
   use: (salvaged: Salvaged) => T,
 ): Promise<T | undefined> {
   return readDirectory(session, given, use).catch((error) => {
-    if (!isRecoveryError(error)) throw error;
+    if (!isRecoveryError(error) || isDiskFull(error)) throw error;
     return undefined;
   });
 }

@@ -26,7 +26,7 @@ describe("the etcd members of a BOSH group", () => {
         return asked.sha256 === arrived ? { kind: "done" } : { kind: "failed", message: snapshotMismatchMessage };
       },
     } as unknown as NodeAccess;
-    return { calls, members: membersOf(nodes, "/kept") };
+    return { calls, members: membersOf(nodes, "/kept", () => undefined) };
   }
 
   it("save a snapshot in a locked step and stream it to a file, like any other node", async () => {
