@@ -1,6 +1,7 @@
 // Assembles the observations of one node. An observer lives as long as the access to its node.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { peerUrlsToCheck } from "../control-plane/checked-addresses";
 import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { ObserveOptions } from "../control-plane/node-access";
 import { apiSection, parseApiSection } from "../control-plane/probe/api-checks";
@@ -26,6 +27,7 @@ import type { EtcdVotes } from "./etcd-client/queries";
 import type { StoppedMembers } from "./etcd-client/stopped-members";
 import { searchFiles } from "./file-search";
 import type { NodeShell } from "./node-shell";
+import { PresenceCheck } from "./presence";
 import { SectionReader } from "./section-reader";
 
 export interface NodeObserver {
@@ -50,6 +52,7 @@ export function openObserver(
 ): NodeObserver {
   const member = openMemberQueries(controlPlane.etcd, node, shell, stopped);
   const reader = new SectionReader(controlPlane, node, shell);
+  const presence = new PresenceCheck(controlPlane, node, shell);
   const parsed = new ParseCache();
   const rendered = new Map<string, ReturnType<typeof probeSections>>();
   // The kubelet gets a short timeout while etcd has no leader, unless nothing else can list the containers.
@@ -61,7 +64,7 @@ export function openObserver(
     return scripts;
   };
   const observe = async (options: ObserveOptions = {}): Promise<NodeObservation> => {
-    const { timeoutSeconds = probeTimeoutOf(controlPlane), sections, ...extra } = options;
+    const { timeoutSeconds = probeTimeoutOf(controlPlane), sections, peerUrls = [], ...extra } = options;
     // Let each node start its login before the next node's scripts are rendered.
     if (rendered.size === 0) await nextTurn();
     const startedAtMs = Date.now();
@@ -117,6 +120,8 @@ export function openObserver(
     // Only the kubelet knows which containers are ready. If it missed a short timeout that no longer applies, ask it again.
     const isKubeletMissing = source === undefined || source === "containerd";
     if (wasKubeletHurried && !isKubeletHurried && isKubeletMissing) return observe(options);
+    const missing = [...peerUrls, ...peerUrlsToCheck(controlPlane, observed)];
+    if (missing.length > 0) observed = { ...observed, presence: await presence.check(missing, timeoutSeconds) };
     return withReadings(observed, sections, startedAtMs, reusedAtMs);
   };
   return {

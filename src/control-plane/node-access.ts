@@ -16,6 +16,8 @@ export interface ObserveOptions extends ExtraSections {
   readonly timeoutSeconds?: number;
   /** Which sections may be reused or left out. If set, the observation has `readings`. If absent, every section is read. */
   readonly sections?: SectionRequests;
+  /** Also look for the machines at these peer URLs. */
+  readonly peerUrls?: readonly string[];
 }
 
 /** For a caller whose decision does not depend on etcd's data hash. */

@@ -31,6 +31,8 @@ const hostFactsSchema = z.strictObject({
   /** Inventory name. */
   host: z.string().min(1),
   isReachable: z.boolean(),
+  /** True if the host is unreachable, but has answered, such as by refusing the connection. */
+  isAlive: z.boolean().optional(),
   /** How etcd is deployed on the host; undefined if not observed. */
   deployment: z.enum(["host", "docker", "kubeadm"]).optional(),
   /** The host's member, with its ID in hex; undefined if the cluster lists none for the host, or it was not observed. */

@@ -145,9 +145,10 @@ export const violationCodes = {
     act: "Use the host names from the inventory. The message lists them.",
   },
   "unreachable-not-named": {
-    meaning: "A host is unreachable and was not listed as broken. It may still be running and in use.",
+    meaning:
+      "A host is unreachable, and was not listed as broken or still answers. It may still be running and in use.",
     cause: "The host is powered off, the network is down, or the login failed.",
-    act: "Restore access to the host. If it is permanently lost, list it as broken.",
+    act: "Restore access to the host. If it is permanently lost, list it as broken. Without a quorum, a host that answers must be reachable or off.",
   },
   verdict: {
     meaning: "etcd is in a state that kubespray's playbook would make worse.",

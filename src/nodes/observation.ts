@@ -13,6 +13,7 @@ import { filesObservationSchema } from "./files/observation";
 import { installedSoftwareSchema, registrationSchema } from "./machine";
 import { managerNames } from "./managers";
 import { seconds, serviceReportSchema } from "./managers/service-manager";
+import { presenceSchema } from "./presence";
 import { restoreRecordSchema } from "./restore-record";
 import { sudoLogSchema } from "./sudo-log";
 
@@ -60,10 +61,7 @@ const hostSchema = z.object({
     .optional()
     .describe("Whether the kubelet rejects static pods that reference API objects. Read only if a declared pod does."),
   move: z
-    .object({
-      hasAddress: z.boolean().describe("Whether the machine has the new address."),
-      isFormerAnswering: z.boolean().describe("Whether another machine responds at the old peer URL."),
-    })
+    .object({ hasAddress: z.boolean().describe("Whether the machine has the new address.") })
     .optional()
     .describe("Absent if the declared address has not changed, or if the check could not run."),
   missingPrograms: z.array(z.string()).optional().describe("The programs that steps need and the node lacks."),
@@ -198,6 +196,10 @@ export const observedNodeSchema = z.object({
     .describe(
       "Requests to the API server. Absent if they were not requested, or if no API server is running on the node.",
     ),
+  presence: z
+    .record(z.string(), presenceSchema)
+    .optional()
+    .describe("Peer URL -> what answers there. Only for a former address, and for members that a restore leaves out."),
   clues: cluesSchema
     .optional()
     .describe("Diagnostics that explain why a component is not running. Absent if not requested."),

@@ -16,6 +16,7 @@ import { checkSimulatedApi } from "./api-checks";
 import { withDiagnostics } from "./diagnostics";
 import { withPreflight } from "./diagnostics/preflight";
 import { observeNode } from "./observe/node";
+import { withPresence } from "./observe/presence";
 import { partialObservations } from "./partial-observations";
 import { unreachableReason } from "./power";
 import { findLock, type Operator, runStep, type Scripts } from "./script";
@@ -81,7 +82,7 @@ export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptio
       if (isDead) throw new OperatorKilled();
       const world = holder.read();
       const full = observe(world, node, wish?.timeoutSeconds);
-      const observation = narrow(world, full, wish?.sections);
+      const observation = withPresence(world, narrow(world, full, wish?.sections), wish?.peerUrls);
       const diagnosed = wish?.withClues === true ? withDiagnostics(world, observation) : observation;
       return wish?.withPreflight === true ? withPreflight(world, diagnosed) : diagnosed;
     },

@@ -216,6 +216,19 @@ describe("assessObservedSite", () => {
     expect(derive(observations, { brokenEtcd: ["cp-1"], brokenControlPlane: ["cp-1"] }).kind).to.equal("proven");
   });
 
+  it("refuses a restore while a listed host refuses ssh [guard: recovery-beside-live-host]", () => {
+    const lost = observe(change(lose(lose(healthy, "cp-1"), "cp-2"), "cp-0", leaderless));
+    const codesAfter = (message: string) => {
+      const observations = lost.map((own) =>
+        own.kind === "unreachable" ? { ...own, level: "connect", message } : own,
+      );
+      const result = derive(observations, { brokenEtcd: ["cp-1", "cp-2"], brokenControlPlane: ["cp-1", "cp-2"] });
+      return result.kind === "proven" ? [] : codes(result);
+    };
+    expect(codesAfter("Connection refused")).to.include("unreachable-not-named");
+    expect(codesAfter("No route to host")).not.to.include("unreachable-not-named");
+  });
+
   it("refuses a listed host that is healthy, and a broken host that is not listed", () => {
     const observations = observe(change(healthy, "cp-1", wiped));
     expect(codes(derive(observations, { brokenEtcd: ["cp-2"] }))).to.deep.equal([

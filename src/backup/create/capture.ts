@@ -83,7 +83,12 @@ export async function identify(
   const { clusterId, observations } = snapshot;
   const scan = await scanSnapshot(snapshotFile, etcdCaFingerprints(observations));
   const identity = withCreationTime(scan.identity, clusterId, realEtcdOf(controlPlane), observations.map(viewOf));
-  const problem = admissionProblem(admission, { clusterId, identity }, observations.map(viewOf));
+  const problem = admissionProblem(
+    admission,
+    { clusterId, identity },
+    realEtcdOf(controlPlane),
+    observations.map(viewOf),
+  );
   if (problem !== undefined) throw blockedError(problem.message, [], { hint: problem.nextStep, risks: problem.risks });
   return { ...snapshot, ...scan, identity: { ...identity, etcdCaKeyIds: keyIdsByPath(etcdCaFiles(observations)) } };
 }

@@ -25,7 +25,7 @@ export function knownPast(admission: Admission, nowMs: number): ClusterPast {
   return {
     backups: mayBeShared(backups) ? [] : backups,
     recorded: admission.recorded,
-    askConsent: (refusal, views) => askConsent(admission, refusal, views),
+    askConsent: (refusal, etcd, views) => askConsent(admission, refusal, etcd, views),
   };
 }
 
@@ -33,9 +33,10 @@ export function knownPast(admission: Admission, nowMs: number): ClusterPast {
 function askConsent(
   admission: Admission,
   refusal: BackupRefusal,
+  etcd: EtcdDeclaration,
   views: readonly EtcdNodeView[],
 ): BackupRefusal | undefined {
-  const consents = admission.consents.about(etcdScope(undefined, observedViews(views)));
+  const consents = admission.consents.about(etcdScope(etcd, observedViews(views)));
   const known = [admission.records[0], admission.recorded].map((point) => `${point?.clusterId} ${point?.revision}`);
   const summary = "back up etcd, although it has less data than before";
   const risk: Risk = { kind: "backup-of-older-data", where: "", facts: { known }, summary };
@@ -54,6 +55,7 @@ function askConsent(
 export function admissionProblem(
   admission: Admission,
   cluster: Cluster,
+  etcd: EtcdDeclaration,
   views: readonly EtcdNodeView[],
 ): BackupRefusal | undefined {
   const { location, records } = admission;
@@ -64,7 +66,7 @@ export function admissionProblem(
     message: `cannot back up to ${location}: ${problem}`,
     nextStep: advice`${ifDataIsLost}; if this is another cluster or a rebuilt one, give it its own store in ${bareKey("backupPolicy")}`,
   };
-  return proven === undefined ? askConsent(admission, refusal, views) : refusal;
+  return proven === undefined ? askConsent(admission, refusal, etcd, views) : refusal;
 }
 
 /** Compares the revisions in a shared store, which `knownPast` leaves out, once the snapshot has shown which backups are whose. */

@@ -29,7 +29,11 @@ export interface ClusterPast {
   /** What the last `up` recorded in the stack's state. */
   readonly recorded?: ClusterPoint | undefined;
   /** Returns the refusal with the way to lift it, or undefined if the operator accepts the older data. Default: nothing lifts it. */
-  readonly askConsent?: (refusal: BackupRefusal, views: readonly EtcdNodeView[]) => BackupRefusal | undefined;
+  readonly askConsent?: (
+    refusal: BackupRefusal,
+    etcd: EtcdDeclaration,
+    views: readonly EtcdNodeView[],
+  ) => BackupRefusal | undefined;
 }
 
 export type SnapshotPlan =
@@ -62,7 +66,7 @@ export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView
   if (isEmptyStore(found.quorum.revision, 0))
     return { kind: "blocked", ...refuse("etcd is empty", advice`${ifDataIsLost}; existing backups are kept`) };
   const older = findOlderData(etcd, found.quorum, past);
-  const refusal = older && past.askConsent ? past.askConsent(older, views) : older;
+  const refusal = older && past.askConsent ? past.askConsent(older, etcd, views) : older;
   return refusal === undefined ? { ...found, planning } : { kind: "blocked", ...refusal };
 }
 

@@ -5,7 +5,6 @@ import { systemClock } from "../../adapters/system-clock";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
 import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
 import { type Advice, advice, quorate } from "../../core/advice";
-import type { CommandConsents } from "../../core/consent";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { findingSentence, nextStepLine } from "../../core/finding-text";
@@ -44,8 +43,6 @@ export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions, P
   readonly json?: boolean;
   /** Default: refuse. */
   readonly ifBroken?: BrokenClusterMode;
-  /** If true, members on other machines are taken to be gone. */
-  readonly consents?: CommandConsents;
   /** Default: the nodes that the options name are observed. */
   readonly seen?: DiscoveredControlPlane;
 }
@@ -74,7 +71,8 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   if (options.etcd) refuseUnknownEtcd(seen, options.ifBroken === "restore");
   const health = captureByHealth(seen, options.ifBroken);
   const isVerified = Object.keys(health.unverified).length === 0;
-  if (!isVerified && options.etcd) refuseLeftOutMembers(seen, options.consents);
+  // A restore has already dealt with those members.
+  if (!isVerified && options.etcd && options.ifBroken !== "restore") refuseLeftOutMembers(seen);
   const ofEtcd = options.etcd && seen.etcd.kind === "seen" ? checkDiscoveredRecovery(seen) : undefined;
   const recovery = (await deployment?.checkRecovery(ofEtcd)) ?? ofEtcd;
   const found = { ...settingsOf(options, seen, health), ...deployment?.settings };

@@ -8,6 +8,7 @@ import { scratchDirectory } from "../../adapters/private-directory";
 import { withRetiredNodes } from "../../control-plane/change-members";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
+import type { ObserveOptions } from "../../control-plane/node-access";
 import { findLoggedNodes, refuseLoggedNodes } from "../../control-plane/plan/gate/sudo-log";
 import { declareRestore } from "../../control-plane/plan/restore/command";
 import { hasRestoredData } from "../../control-plane/plan/restore/request";
@@ -111,12 +112,13 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
       if (source?.kind === "snapshot") source.keys.close();
       source = undefined;
       for (const name of readdirSync(directory.path)) rmSync(resolve(directory.path, name), { recursive: true });
-      const observe = () => observeSkippingHashes(withRetiredNodes(site.controlPlane), nodes);
+      const observe = (wish?: ObserveOptions) =>
+        observeSkippingHashes(withRetiredNodes(site.controlPlane), nodes, wish);
       const found = isResuming(options) ? await sourceToResume(session, await observe()) : {};
       if (found === undefined) return undefined;
       const own = { ...session, options: { ...options, ...found, consents } };
       let observing: ReturnType<typeof observe> | undefined;
-      source = await openSource(own, point, () => (observing = observe()));
+      source = await openSource(own, point, (wish) => (observing = observe(wish)));
       const observations = await (observing ?? observe());
       refuseLoggedNodes(findLoggedNodes(observations, consents));
       return { found, source, observations, named: nameRestore(own, source, observations) };

@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { beforePowerOn } from "../../control-plane/converge/dead-machines";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
 import { inputError } from "../../core/errors";
 import { nextStepLine } from "../../core/finding-text";
@@ -10,8 +11,6 @@ import { quoteWord } from "../../core/quote";
 import { createStack } from "../../engine/stack";
 import { resolveMembers } from "../../etcd/settings";
 import { exitCodes } from "../../reports/text/verdict";
-import { sourceConsents } from "../../runs/backup/source";
-import { beforePowerOn } from "../../runs/restore/dead-machines";
 import { type Derivation, deriveControlPlane } from "../../runs/restore/derive";
 import { DerivedProject, derivedStack } from "../../runs/restore/derived-project";
 import { openWithConsent } from "../backup/source-consents";
@@ -105,7 +104,6 @@ async function writeDerived(
       passphrase: { env: project.environment },
       certificates: derivation.getsCaKey ? "always" : true,
       ifBroken: "restore",
-      consents: sourceConsents(options),
       seen: derivation.seen,
     });
     const { written, doubts } = write();

@@ -52,7 +52,8 @@ export const restoreRows: { readonly [Kind in keyof RestoreRiskFacts]: Row<Kind>
     aliases: [],
   },
   "member-gone": {
-    meaning: "A restore leaves out a member that is on no declared node. If it still runs, there will be two clusters.",
+    meaning:
+      "A restore leaves out a member that is on no declared node. If it still runs, there will be two clusters. Nothing accepts this risk while its machine answers.",
     facts: "the member's peer URL",
     outage: ofData,
     aliases: [otherCluster, alias("etcd.restore.otherCluster", "all", (given) => given.otherCluster)],

@@ -43,6 +43,8 @@ interface RiskFacts extends RestoreRiskFacts {
     readonly members: readonly string[];
     readonly changedAt: number | undefined;
   };
+  /** `isTaken`: a machine without etcd answers at the former address. */
+  "former-address": { readonly from: string; readonly to: string; readonly isTaken: boolean };
   "last-copy": { readonly subject: string; readonly incarnation: string };
   "data-switch": { readonly from: string; readonly to: string; readonly changedAt: number | undefined };
   "unproven-manifest": { readonly pod: string; readonly incarnation: string; readonly triedOn: string };

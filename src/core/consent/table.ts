@@ -171,6 +171,13 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     outage: ofMachines,
     aliases: [],
   },
+  "former-address": {
+    meaning:
+      "A member moves to a new address, although a copy of its node may still have the old one. That copy would vote as the same member.",
+    facts: "both addresses, and whether a machine answers at the old one",
+    outage: ofMachines,
+    aliases: [],
+  },
   "last-copy": {
     meaning: "A step stops the last working copy of a service that normally has several.",
     facts: "the running process or VM",

@@ -72,6 +72,10 @@ export function findBroken(
     ...components.flatMap(({ unreachable }) => unreachable),
   ];
   const [etcd = [], controlPlane = []] = components.map(({ broken }) => broken);
+  // With a quorum, the others remove such a member. Without one, it could keep the old cluster running next to the restored one.
+  // guard: recovery-beside-live-host
+  if (facts !== undefined && facts.verdict !== "healthy" && facts.verdict !== "minority-lost")
+    violations.push(...facts.hosts.filter(({ host, isAlive }) => isAlive && etcd.includes(host)).map(liveHost));
   if (etcd.length === 0 && controlPlane.length === 0 && violations.length === 0) violations.push(nothingBroken(facts));
   const unobserved = facts === undefined ? [] : etcdHosts.filter((host) => !facts.hosts.some((f) => f.host === host));
   const notes = unobserved.map((host) =>
@@ -113,6 +117,14 @@ function unreachableHost(host: string, { option }: Component): Violation {
     code: "unreachable-not-named",
     message: `'${host}' is unreachable, but may still be running and in use`,
     smallestChange: `restore access to the host or, if it is permanently lost, pass ${option} ${host}`,
+  };
+}
+
+function liveHost({ host }: HostFacts): Violation {
+  return {
+    code: "unreachable-not-named",
+    message: `'${host}' answers although ssh fails, so it is not lost, and its etcd may still be running`,
+    smallestChange: `restore ssh access to ${host}, or power it off; after a reinstall, run \`quorate trust\` for its new host key`,
   };
 }
 

@@ -10,6 +10,7 @@ import { assessEtcd } from "../../etcd/plan/assess";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { containersOf, type NodeObservation, type ObservedNode } from "../../nodes/observation";
 import { controlPlaneComponents } from "../../nodes/pod";
+import { presenceOverSsh } from "../../nodes/presence";
 import type { EtcdDeployment, EtcdFacts, HostFacts } from "../recovery";
 import type { SiteControlPlane } from "./observed-control-plane";
 
@@ -53,7 +54,12 @@ export function assessObservedSite(
     .filter(({ node }) => site.controlPlaneHosts.has(host(node)))
     .map((observation) => assessControlPlaneNode(observation, hasQuorum));
   const facts = factsFromAssessment(assessment, judged, statuses, site.deployment);
-  const hosts: EtcdFacts["hosts"] = facts.hosts.map((entry) => ({ ...entry, host: host(entry.host) }));
+  const alive = observations.filter((own) => own.kind === "unreachable" && presenceOverSsh(own) === "up");
+  const hosts: EtcdFacts["hosts"] = facts.hosts.map((entry) => ({
+    ...entry,
+    host: host(entry.host),
+    ...(!entry.isReachable && alive.some(({ node }) => node === entry.host) && { isAlive: true }),
+  }));
   return {
     facts: { ...facts, hosts },
     /** The state of the etcd cluster in one sentence. */

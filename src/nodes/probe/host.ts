@@ -25,10 +25,7 @@ export function parseHost(stdout: string): HostObservation {
   const [[detected] = []] = valuesOf(records, "distribution");
   const distribution = unsupportedDistributions.find((name) => name === detected);
   const kubeletVersion = parseKubeletVersion(records);
-  const [move] = valuesOf(records, "move").map(([own, former]) => ({
-    hasAddress: own === "yes",
-    isFormerAnswering: former !== "no",
-  }));
+  const [move] = valuesOf(records, "move").map(([own]) => ({ hasAddress: own === "yes" }));
   const missingPrograms = valuesOf(records, "missing-program").map(([name = ""]) => name);
   return {
     hostName,

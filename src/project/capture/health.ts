@@ -6,12 +6,9 @@ import type { DiscoveredControlPlane } from "../../control-plane/converge/discov
 import { findLeftOutMembers } from "../../control-plane/discover/left-out";
 import { captureAsFound } from "../../control-plane/discover/manifests";
 import { findFaults } from "../../control-plane/doctor/findings";
-import { scopeOf } from "../../control-plane/plan/consents";
 import { refuseWithheldParts } from "../../control-plane/plan/gate/sudo-log";
 import { noHistory } from "../../control-plane/plan/propose/etcd";
 import { advice, quorate } from "../../core/advice";
-import { CommandConsents } from "../../core/consent";
-import { requireAccepted } from "../../core/consent/require";
 import { hostUnreachableError, inputError } from "../../core/errors";
 import type { Finding } from "../../core/finding";
 import { findingSentence } from "../../core/finding-text";
@@ -21,7 +18,6 @@ import { printable } from "../../core/printable";
 import { hostOfUrl } from "../../core/url";
 import { startedEmptyNotes } from "../../etcd/plan/assess/unused-data";
 import { viewOf } from "../../etcd/plan/assess/views";
-import { memberGoneRisk } from "../../etcd/plan/restore/member-risks";
 import { observedNode } from "../../nodes/observation";
 import { isControlPlaneRole } from "../../nodes/role";
 
@@ -111,26 +107,14 @@ function captureBroken({ controlPlane, observations }: DiscoveredControlPlane, f
 }
 
 /** A restore would start a second cluster next to members that the declaration lacks. */
-export function refuseLeftOutMembers(
-  { controlPlane, observations }: DiscoveredControlPlane,
-  consents?: CommandConsents,
-): void {
+export function refuseLeftOutMembers({ controlPlane, observations }: DiscoveredControlPlane): void {
   const others = controlPlane.etcd === undefined ? [] : findLeftOutMembers(controlPlane, observations);
-  const risks = others.map((urls) => memberGoneRisk(urls));
   // guard: adopt-with-nodes-left-out
   if (others.length > 0)
-    requireAccepted(
-      (consents ?? new CommandConsents()).about(scopeOf({ controlPlane, observations })),
-      risks,
-      (accept) => {
-        const gone =
-          consents === undefined ? ", even if they are down" : advice`; if those machines are gone for good, ${accept}`;
-        return inputError("etcd has members that are on none of these nodes, and may still be running", {
-          problems: others.map((urls) => `a member at ${urls.join(", ")}`),
-          hint: advice`add their nodes with -n${gone}`,
-        });
-      },
-    );
+    throw inputError("etcd has members that are on none of these nodes, and may still be running", {
+      problems: others.map((urls) => `a member at ${urls.join(", ")}`),
+      hint: "add their nodes with -n, even if they are down",
+    });
 }
 
 function causesOn(node: string, faults: readonly Finding[]): readonly string[] {

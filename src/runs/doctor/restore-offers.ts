@@ -1,11 +1,17 @@
 // Finds the sources from which a cluster without a project can be restored, if it has lost its quorum or its data.
 
+import {
+  beforePowerOn,
+  findDeadMachines,
+  findMissingMembers,
+  withoutNodes,
+} from "../../control-plane/converge/dead-machines";
 import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
 import { findLeftOutMembers } from "../../control-plane/discover/left-out";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
 import { planLive } from "../../control-plane/doctor/live-plan";
-import { consentsOf } from "../../control-plane/plan/consents";
 import { actionsOf } from "../../core/advice";
+import { Consents } from "../../core/consent";
 import type { RestoreAction } from "../../core/next-action";
 import { hostOfUrl } from "../../core/url";
 import { observedViews } from "../../etcd/assessment";
@@ -22,7 +28,6 @@ import { viewOf } from "../../etcd/plan/assess/views";
 import { servingClusters } from "../../etcd/plan/assess/votes";
 import type { NodeObservation } from "../../nodes/observation";
 import { nodeObserver } from "../open/observer";
-import { beforePowerOn, findDeadMachines, leftOutRisks, withoutNodes } from "../restore/dead-machines";
 
 export interface RestoreOffer {
   readonly action: RestoreAction;
@@ -43,7 +48,8 @@ export async function offersWithoutDead(
   if (dead.length === 0 || hasQuorum) return [];
   const known = { mayLeaveOut: true };
   const rest = await discoverControlPlane(withoutNodes(nodes, dead), nodeObserver(), undefined, known);
-  const accept = leftOutRisks(rest).map((risk) => consentsOf(rest).name(risk).id);
+  const { risks, scope, blocker } = await findMissingMembers(rest, nodeObserver());
+  const accept = blocker === undefined ? risks.map((risk) => new Consents(scope).name(risk).id) : [];
   const [offer] = accept.length === 0 ? [] : findSources(rest);
   return offer === undefined ? [] : [{ ...onlyIfGone(offer, dead), accept, caution: beforePowerOn(dead) }];
 }

@@ -4,26 +4,21 @@ import { join } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
 import { type ArchivedFiles, readArchive } from "../../backup/repository/file-archive";
 import { readSnapshotMembers } from "../../backup/snapshot/members";
+import { deriveWithoutDead } from "../../control-plane/converge/dead-machines";
 import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
 import { withBackupFiles, withManifestsOf } from "../../control-plane/discover/backup";
 import { unlistedNodes } from "../../control-plane/discover/left-out";
 import { findLostPods } from "../../control-plane/discover/manifests";
 import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
-import { scopeOf } from "../../control-plane/plan/consents";
 import { refuseWithheldParts } from "../../control-plane/plan/gate/sudo-log";
 import { lockBlockers } from "../../control-plane/plan/machines/node-blockers";
 import { findOpenRecord, recordedMembers } from "../../control-plane/plan/restore/unfinished";
-import { type Advice, acceptRisks, advice, quorate } from "../../core/advice";
-import { requireAccepted } from "../../core/consent/require";
-import { blockedError, hostUnreachableError, inputError, isRecoveryError } from "../../core/errors";
-import { peerUrlsOf } from "../../etcd/membership";
-import { memberGoneRisk } from "../../etcd/plan/restore/member-risks";
+import { advice, quorate } from "../../core/advice";
+import { blockedError, inputError } from "../../core/errors";
 import { pausedDirectoryOf } from "../../nodes/declaration";
 import { observedNode } from "../../nodes/observation";
-import { refuseLeftOutMembers } from "../../project/capture/health";
 import { type Environment, sourceConsents } from "../backup/source";
 import { nodeObserver } from "../open/observer";
-import { beforePowerOn, findDeadMachines, leftOutRisks, withoutNodes } from "./dead-machines";
 import type { RestoreRequest } from "./session";
 import { openSnapshotData, requestedPoint } from "./source";
 
@@ -45,24 +40,21 @@ export async function deriveControlPlane(
   options: RestoreRequest,
   nodes: ControlPlaneWithRoles,
 ): Promise<Derivation> {
-  const named = await discoverControlPlane(nodes, nodeObserver(), undefined, { mayLeaveOut: true });
+  const derive = (some: ControlPlaneWithRoles, named: DiscoveredControlPlane) =>
+    deriveFrom(context, options, some, named);
+  // Files alone start no cluster, so it does not matter where the other members are.
+  if (options.filesOnly === true)
+    return derive(nodes, await discoverControlPlane(nodes, nodeObserver(), undefined, { mayLeaveOut: true }));
+  return deriveWithoutDead(nodes, nodeObserver(), sourceConsents(options), derive);
+}
+
+async function deriveFrom(
+  context: Environment,
+  options: RestoreRequest,
+  nodes: ControlPlaneWithRoles,
+  named: DiscoveredControlPlane,
+): Promise<Derivation> {
   refuseWithheldParts(named.observations);
-  const dead = findDeadMachines(nodes, named.observations);
-  if (dead.length > 0 && options.filesOnly !== true) {
-    const refuse = (accept: Advice) =>
-      hostUnreachableError("connect", `${dead.join(" and ")} did not answer, and etcd may still be running there`, {
-        hint: advice`bring them back; if they are gone for good, ${accept}, and ${beforePowerOn(dead)}`,
-      });
-    const members = dead.flatMap((node) => named.controlPlane.etcd?.members[node] ?? []);
-    const risks = members.map((member) => memberGoneRisk(peerUrlsOf(member)));
-    requireAccepted(sourceConsents(options).about(scopeOf(named)), risks, refuse);
-    const derived = await deriveControlPlane(context, options, withoutNodes(nodes, dead)).catch((error) => {
-      if (!isRecoveryError(error) || error.risks === undefined) throw error;
-      throw Object.assign(refuse(acceptRisks(error.risks.map(({ id }) => id))), { risks: error.risks });
-    });
-    // Leave the dead machines out only if the operator has accepted the loss of their members.
-    if (risks.length + leftOutRisks(derived.seen).length > 0) return { ...derived, dead };
-  }
   const { seen, observe } = await withUnfinishedRestore(nodes, named);
   const isReachable = seen.observations.some(({ kind }) => kind === "observed");
   const [locked] = named.observations.flatMap((node) => (node.kind === "observed" ? lockBlockers(node) : []));
@@ -94,7 +86,6 @@ export async function deriveControlPlane(
         hint: `if another node has started a cluster of its own, stop etcd there and run the same command again; if ${unlisted} belongs to another cluster, leave it out`,
       },
     );
-  if (derived.seen.etcd.kind === "seen") refuseLeftOutMembers(derived.seen, sourceConsents(options));
   return derived;
 }
 

@@ -12,7 +12,7 @@ interface Refusal {
   readonly problems?: readonly string[];
   readonly nextStep: Advice;
   /** Default: an operator must decide. */
-  readonly nextActions?: readonly NextAction[];
+  readonly nextActions?: readonly NextAction[] | undefined;
 }
 
 const blockers = new WeakMap<Error, Blocker>();

@@ -2,6 +2,7 @@
 
 import { readSnapshotMembers } from "../../backup/snapshot/members";
 import { foreignMembers } from "../../backup/snapshot/origin";
+import { liveMemberBlocker } from "../../control-plane/plan/machines/missing-members";
 import { advice } from "../../core/advice";
 import { requireAccepted } from "../../core/consent/require";
 import type { Risk } from "../../core/consent/risk";
@@ -9,6 +10,7 @@ import { observedViews } from "../../etcd/assessment";
 import type { CopyIdentity } from "../../etcd/identity";
 import { identityOfUnused, ownIdentity } from "../../etcd/plan/assess/own-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
+import { findMembership } from "../../etcd/plan/assess/voters";
 import { findForeignSource } from "../../etcd/plan/restore/foreign-source";
 import { memberGoneRisk, otherMembersRisk } from "../../etcd/plan/restore/member-risks";
 import { isListedAt } from "../../etcd/settings";
@@ -50,20 +52,20 @@ export function checkSource(
   // A directory that etcdutl restored with its defaults lists a member at localhost.
   if (options.dataDir !== undefined && cluster.uid !== undefined && foreign === undefined) return;
 
-  const declared = Object.values({ ...etcd.members, ...etcd.retired });
-  // The state has a newer member list than the snapshot.
-  const isUnrecorded = options.derived !== undefined || history.lastPeerUrls === undefined;
-  const listed = isUnrecorded ? (readSnapshotMembers(file)?.members ?? []) : [];
-  const others = listed.filter(({ peerUrls }) => !declared.some((member) => isListedAt(peerUrls, member)));
+  const others = leftOutOfSource(session, file);
+  const urls = others.map(({ peerUrls }) => peerUrls);
+  // A node that knows its peers has a newer list than the snapshot, and that list has been checked.
+  const knowsPeers = (findMembership(etcd, views, history).members?.length ?? 0) > 1;
+  const alive = knowsPeers || options.filesOnly === true ? undefined : liveMemberBlocker(urls, etcd, observations);
+  if (alive !== undefined) throw refusal("restore-other-cluster", alive);
   // A blank node does not know its peers. They may still serve, next to the restored cluster.
   // guard: restore-with-nodes-left-out
-  if (others.length < listed.length)
-    ask(
-      others.map(({ peerUrls }) => memberGoneRisk(peerUrls)),
-      "the snapshot has members that are on none of these nodes, and may still be running",
-      others.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`),
-      "declare their nodes, or add them with -n; if those machines are gone for good",
-    );
+  ask(
+    urls.map(memberGoneRisk),
+    "the snapshot has members that are on none of these nodes, and may still be running",
+    others.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`),
+    "declare their nodes, or add them with -n; if those machines are gone for good",
+  );
   const members = foreignMembers(file, etcd, history.lastClusterId);
   // guard: restore-other-clusters-snapshot
   if (members.length > 0)
@@ -73,4 +75,14 @@ export function checkSource(
       members,
       "check the stack and the source; if the machines have new names or addresses",
     );
+}
+
+/** Returns the snapshot's undeclared members. Empty if all are: the snapshot is then another cluster's, or the nodes have moved. */
+export function leftOutOfSource({ etcd, site, options }: RestoreSession, file: string) {
+  const declared = Object.values({ ...etcd.members, ...etcd.retired });
+  // The state has a newer member list than the snapshot.
+  const isUnrecorded = options.derived !== undefined || site.history().lastPeerUrls === undefined;
+  const listed = isUnrecorded ? (readSnapshotMembers(file)?.members ?? []) : [];
+  const others = listed.filter(({ peerUrls }) => !declared.some((member) => isListedAt(peerUrls, member)));
+  return others.length < listed.length ? others : [];
 }

@@ -11,6 +11,7 @@ import {
 } from "../../backup/repository/open-data";
 import { type SourceBackup, sourceBackup } from "../../backup/restore/source-backup";
 import { identityOfBackup, identityOfFile, readLabel, writeLabel } from "../../backup/snapshot/label";
+import type { ObserveOptions } from "../../control-plane/node-access";
 import { advice, quorate } from "../../core/advice";
 import type { Consents } from "../../core/consent";
 import { inputError, unsupportedError } from "../../core/errors";
@@ -25,7 +26,7 @@ import { snapshotOfDirectory } from "./data-directory";
 import { chooseFilesSource } from "./files-source";
 import type { RestoreRequest, RestoreSession } from "./session";
 import { sessionConsents } from "./session";
-import { checkSource } from "./source-risks";
+import { checkSource, leftOutOfSource } from "./source-risks";
 
 /** What opening a source needs. It includes neither a stack nor nodes. */
 export interface SourceSession extends Pick<RestoreSession, "context" | "options" | "directory"> {
@@ -69,7 +70,7 @@ export function retryAdvice(point: DataRequest): string {
 export async function openSource(
   session: RestoreSession,
   point: DataRequest,
-  observe: () => Promise<readonly NodeObservation[]>,
+  observe: (wish: ObserveOptions) => Promise<readonly NodeObservation[]>,
 ): Promise<RestoreData> {
   const { options, etcd, site } = session;
   const node = options.survivor;
@@ -88,7 +89,9 @@ export async function openSource(
   const request = path === undefined ? await chooseFilesSource(session, point) : ({ kind: "path", path } as const);
   const opened = await openSnapshotData({ ...session, declared: site.controlPlane }, request);
   try {
-    const observations = await observe();
+    const observations = await observe({
+      peerUrls: leftOutOfSource(session, opened.file).flatMap(({ peerUrls }) => peerUrls),
+    });
     const consents = sessionConsents(session, observations);
     const data = { ...opened, identity: identityOfFile(opened.file, etcd, opened.identity) };
     checkSource(session, data, observations);

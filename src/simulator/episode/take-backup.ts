@@ -48,7 +48,8 @@ export function takeBackup(site: Site, identify = (cluster: Cluster): Cluster =>
   };
   const cluster = identify({ clusterId, identity: withCreationTime(scanned, clusterId, declared, views) });
   const problem =
-    admissionProblem(admission, cluster, views) ?? olderDataProblem(admission, cluster, declared, views, timeMs);
+    admissionProblem(admission, cluster, declared, views) ??
+    olderDataProblem(admission, cluster, declared, views, timeMs);
   if (problem !== undefined) return problem.message;
 
   const reached = observations.filter(({ kind }) => kind === "observed").map(({ node }) => node);

@@ -1,6 +1,7 @@
 // Simulates the node probe. Produces the same NodeObservation as the real probe's parsers.
 
 import type { CertificatesObservation } from "../../certificates/observation";
+import { peerUrlsToCheck } from "../../control-plane/checked-addresses";
 import {
   type ControlPlaneDeclaration,
   canBeSetUp,
@@ -42,6 +43,7 @@ import { observeContainers, seconds } from "./containers";
 import { declaredDirectory } from "./directories";
 import { observeFiles } from "./files";
 import { observeEtcdData, observeMember } from "./member";
+import { withPresence } from "./presence";
 
 /**
  * Observes one node without changing it. With `controlPlane`, reports only the declared services and members, as the real probe does.
@@ -68,7 +70,7 @@ export function observeNode(
   const declared = controlPlane?.nodes[name];
   const directory = controlPlane && declaredDirectory(controlPlane, name);
   const isMember = controlPlane?.etcd?.members[name] !== undefined;
-  return {
+  const observed: ObservedNode = {
     ...header,
     kind: "observed",
     host: section("host", () =>
@@ -98,6 +100,7 @@ export function observeNode(
         }),
     ...(controlPlane !== undefined && canBeSetUp(controlPlane, name) && observeMachine(world, name)),
   };
+  return withPresence(world, observed, controlPlane && peerUrlsToCheck(controlPlane, observed));
 }
 
 /** Assumes that a running kubelet has registered its node as soon as any API server responds. */
@@ -124,10 +127,7 @@ function observeMove(
 ): Pick<HostObservation, "move"> {
   const move = controlPlane && checkedMove(controlPlane, name);
   if (move === undefined) return {};
-  const isFormerAnswering = nodeNames(world).some(
-    (other) => other !== name && nodeOf(world, other).address === move.from && memberOn(world, other)?.isRunning,
-  );
-  return { move: { hasAddress: nodeOf(world, name).address === move.to, isFormerAnswering } };
+  return { move: { hasAddress: nodeOf(world, name).address === move.to } };
 }
 
 const bootIdOf = (bootCount: number) => `00000000-0000-4000-8000-${String(bootCount).padStart(12, "0")}`;

@@ -91,6 +91,8 @@ describe("a restore that would discard data", function () {
     await saveSnapshot();
     await Promise.all([host(0).run(wipe), host(2).run(wipe)]);
     const command = restoreFile(lab.hosts.slice(0, 2));
+    expect(await user.expect(3, command)).to.contain(`the machine at https://${host(2).address}:2380 answers`);
+    await host(2).powerOff();
     const ids = idsIn(await user.expect(1, command));
     expect(ids.join()).to.match(/^member-gone-\w+$/);
     expect(await user.expect(0, `${command} --accept ${ids[0]}`))

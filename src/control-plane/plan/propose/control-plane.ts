@@ -105,7 +105,7 @@ export function planControlPlane(
       ...resetBlockers(controlPlane, node, observed),
       ...(machines[name]?.blockers ?? []),
       ...(getsKeys ? nameBlockers(node, observations) : []),
-      ...moveBlockers(controlPlane, node, fullGuard?.plan.assessment),
+      ...moveBlockers(controlPlane, node, fullGuard?.plan.assessment, observations, fileLimits.consents),
     ];
   });
   const refused = Object.keys(renewals).filter(

@@ -8,10 +8,13 @@ import { describeVoter, findMembership, isRetiredVoter, undeclaredVoters } from 
 import { findDiscards, restoreConsents, withAcceptedRollBack } from "../../../etcd/plan/restore/discarded-data";
 import { memberGoneRisk } from "../../../etcd/plan/restore/member-risks";
 import type { EtcdPlanInput } from "../../../etcd/planning";
+import { isListedAt } from "../../../etcd/settings";
 import { describeFileDrift } from "../../../nodes/files/drift";
+import { observedNode } from "../../../nodes/observation";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import { alreadyReported, type FindHazards, type Hazards } from "../gate/hazards";
 import type { PassFacts } from "../holds/facts";
+import { liveMemberBlocker } from "../machines/missing-members";
 import { hasRestoredData, membersInput, plansRestore, type RestoreInput } from "./request";
 
 /** A restore is one change, so each hazard applies to all steps of its plan. */
@@ -21,7 +24,7 @@ export function restoreHazards(plan: Plan, { restore: given, consents }: PassFac
   if (!given || !input || !restore || hasRestoredData(input.etcd, input.views)) return () => [];
   const found = [
     ...discardedData(input, restore),
-    ...undeclaredQuorum(input, given),
+    ...(liveQuorum(input, given) ?? undeclaredQuorum(input, given)),
     ...damagedPrograms(plan, input, given),
   ];
   const declared = restoreConsents(input);
@@ -36,6 +39,24 @@ function discardedData(input: EtcdPlanInput, restore: EtcdRestore): Hazards {
     refusal: { reason: "etcd-restore-source", where: worst.node, message, nextStep },
     risk,
   }));
+}
+
+/** Retiring a member, or removing it from the declaration, does not stop it. */
+function liveQuorum(
+  { etcd, views, history }: EtcdPlanInput,
+  { controlPlane, observations }: RestoreInput,
+): Hazards | undefined {
+  const membership = findMembership(etcd, views, history);
+  const declared = { ...etcd.members, ...etcd.retired };
+  // Blank nodes list no members.
+  const recorded = history.lastPeerUrls ?? Object.values(etcd.retired ?? {}).map(({ peerUrl }) => peerUrl);
+  const voters =
+    membership.members === undefined ? recorded.map((url) => [url]) : membership.voters.map(({ peerUrls }) => peerUrls);
+  const observed = Object.entries(declared).filter(([node]) => observedNode(observations, node) !== undefined);
+  const left = voters.filter((peerUrls) => !observed.some(([, member]) => isListedAt(peerUrls, member)));
+  if (left.length < majorityOf(voters.length)) return undefined;
+  const refusal = liveMemberBlocker(left, controlPlane.etcd, observations);
+  return refusal && [{ refusal }];
 }
 
 /** The voters that the restore would not stop could keep a quorum of their own. */

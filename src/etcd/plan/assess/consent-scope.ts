@@ -4,7 +4,7 @@ import { dayOf, digestOf, type Scope } from "../../../core/consent/scope";
 import type { EtcdHistory, ObservedView } from "../../assessment";
 import type { EtcdDeclaration } from "../../declaration";
 import { answered, clusterHeldBy, revisionHeldBy } from "../../observation";
-import { withDeclaredIdentity } from "./emptied";
+import { ownIdentity } from "./own-identity";
 
 /** `machines` stands in for the identity if the nodes have none, as after a reinstall. */
 export function etcdScope(
@@ -13,27 +13,19 @@ export function etcdScope(
   history: Partial<EtcdHistory> = {},
   machines: readonly string[] = views.map(({ node }) => node),
 ): Scope {
-  const identity = identityMark(etcd, views, history);
+  // The recorded CAs are left out, because a stack gets them only with its first successful `up`.
+  const known = { lastRevision: undefined, ...history, lastAuthorities: {} };
+  const {
+    uid,
+    generations = [],
+    caKeyIds = [],
+  } = etcd === undefined ? {} : ownIdentity({ etcd, views, history: known });
+  const identity = [uid, generations.at(-1)?.clusterId, ...caKeyIds.toSorted()].filter((part) => part !== undefined);
   return {
-    cluster: digestOf(identity.some((part) => part !== undefined) ? identity : [...new Set(machines)].sort()),
+    cluster: digestOf(identity.length > 0 ? identity : [...new Set(machines)].sort()),
     day: dayOf(...views.map(({ timeSeconds }) => timeSeconds)),
     data: digestOf(dataMark(views)),
   };
-}
-
-/** Returns the UID of kube-system, the cluster ID and etcd's CA. The record comes first, because it outlasts the nodes' data. */
-function identityMark(
-  etcd: EtcdDeclaration | undefined,
-  views: readonly ObservedView[],
-  history: Partial<EtcdHistory>,
-): readonly (string | undefined)[] {
-  const known = { lastRevision: undefined, ...history };
-  const { lastKubeSystem, lastClusterId } = etcd === undefined ? known : withDeclaredIdentity(etcd, known);
-  return [
-    lastKubeSystem ?? mostCommon(views.map((view) => view.etcd.kubeSystem?.uid)),
-    lastClusterId ?? mostCommon(views.map((view) => clusterHeldBy(view.etcd))),
-    mostCommon(views.map((view) => view.etcd.certificates.find(({ role }) => role === "ca")?.pem)),
-  ];
 }
 
 /**
@@ -48,14 +40,8 @@ function dataMark(views: readonly ObservedView[]): readonly string[] {
     const revisions = holders.map((etcd) => revisionHeldBy(etcd) ?? 0);
     const progress = terms.length > 0 ? `term ${Math.max(...terms)}` : `revision ${Math.max(...revisions)}`;
     // A cluster that is built again at the same addresses gets the same ID.
-    const createdAt = mostCommon(holders.map(({ data }) => data.createdAtSeconds?.toString()));
+    const createdAt = Math.min(...holders.map(({ data }) => data.createdAtSeconds ?? Infinity));
     return `${clusterId} ${createdAt} ${progress}`;
   });
   return lines.sort();
-}
-
-function mostCommon(values: readonly (string | undefined)[]): string | undefined {
-  const known = values.filter((value) => value !== undefined).sort();
-  const countOf = (value: string): number => known.filter((other) => other === value).length;
-  return known.toSorted((a, b) => countOf(b) - countOf(a))[0];
 }
