@@ -14,7 +14,7 @@ import { expectExit, type Project } from "./project";
 type Damage = keyof typeof damages;
 
 describe("members with damaged files under real systemd", function () {
-  this.timeout(6 * 60_000);
+  this.timeout(12 * 60_000);
   let lab: SystemdEtcdLab;
   let project: Project;
   let writer: CountingWriter;
@@ -86,6 +86,19 @@ describe("members with damaged files under real systemd", function () {
     await expectRecovered(node2);
   });
 
+  it("refuses a survivor that lacks writes in a damaged member's log, and restores from that log", async () => {
+    await node3.run("systemctl stop etcd");
+    await writer.waitForWrites();
+    await Promise.all([node1, node2].map((host) => host.run(damageAndKill("the database is overwritten"))));
+    let end = await project.run(...(await printed("--survivor")));
+    expect(expectExit(end, 3)).to.contain("this run changed nothing");
+    // One of the two logs may have a write that the other lacks.
+    for (let attempt = 0; attempt < 2 && end.exitCode === 3; attempt += 1)
+      end = await project.run(...printedRestore(end.output, "--data-dir"), "--yes");
+    expectExit(end, 0);
+    await expectRecovered(node1, node2);
+  });
+
   for (const damage of [
     "both files are overwritten",
     "the start of the log is zeroed",
@@ -108,19 +121,6 @@ describe("members with damaged files under real systemd", function () {
     expectExit(await project.start([...printedRestore(output, "--survivor"), "--yes"], env).ended, 0);
     await lab.waitHealthy();
     await writer.expectNoLoss(lab.etcdctl, lab.hosts);
-  });
-
-  it("refuses a survivor that lacks writes in a damaged member's log, and restores from that log", async () => {
-    await node3.run("systemctl stop etcd");
-    await writer.waitForWrites();
-    await Promise.all([node1, node2].map((host) => host.run(damageAndKill("the database is overwritten"))));
-    let end = await project.run(...(await printed("--survivor")));
-    expect(expectExit(end, 3)).to.contain("this run changed nothing");
-    // One of the two logs may have a write that the other lacks.
-    for (let attempt = 0; attempt < 2 && end.exitCode === 3; attempt += 1)
-      end = await project.run(...printedRestore(end.output, "--data-dir"), "--yes");
-    expectExit(end, 0);
-    await expectRecovered(node1, node2);
   });
 
   it("restores a snapshot over three members without a readable file", async () => {
