@@ -100,7 +100,12 @@ function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message 
   // Without a record, an emptied cluster is not known as such. So do not advise keeping an unverified one that is behind the snapshot.
   const isBehind = survivor === undefined && (worst.revision ?? Infinity) < revision;
   const mayBeEmptied = isRefilled || (isBehind && planning.assessment.quorum === undefined);
-  if (hasQuorum && !mayBeEmptied) return refuseSource(planning, node, message);
+  // A refusal leads only to data that ranks before its source. Otherwise it could advise itself, or two could advise each other.
+  const sources = restoreSources(planning);
+  const rank = sources.findIndex((other) => other.kind === "survivor" && other.node === goal.restore.source.node);
+  const better = rank < 0 || survivor === undefined ? sources : sources.slice(0, rank);
+  const hasOtherWay = better.length > 0 || sources.some(({ kind }) => kind === "serving");
+  if (hasQuorum && !mayBeEmptied && hasOtherWay) return refuseSource(planning, node, message);
   const keep = advice`; to keep the data on ${node}, start etcd on the members that have it, or run ${quorate("restore", "--survivor", node)} if too few are left`;
   // A running member may serve no snapshot: a login with a password needs a quorum, for example.
   const canBeCompared =
@@ -113,7 +118,7 @@ function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message 
     : "check that this is the right source";
   const nextStep = advice`${first}${hasQuorum ? "" : keep}`;
   // A script takes the first action that it knows, so the actions that keep the data come before the consent.
-  const holders = restoreSources(planning).filter((other) => other.kind === "survivor" && other.node === node);
+  const holders = better.filter((other) => other.kind === "survivor" && other.node === node);
   const keeping = isRefilled || holders.length === 0 ? [] : adviseSources(planning, holders).actions;
   const nextActions = [{ kind: "investigate" } as const, ...keeping];
   return { reason: "etcd-restore-source", where: node, message, nextStep, nextActions };
