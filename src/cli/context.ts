@@ -182,7 +182,9 @@ export function reportError(context: CommandContext, thrown: unknown): void {
 
 /** Returns the exit code for an error. Unreachable hosts have their own code, so that scheduled jobs can detect network outages. */
 export function exitCodeOfError(error: unknown): number {
-  return isRecoveryError(error) && error.code === "host-unreachable" ? exitCodes.unreachable : exitCodes.error;
+  if (!isRecoveryError(error)) return exitCodes.error;
+  if (error.code === "blocked" && error.risks !== undefined) return exitCodes.blocked;
+  return error.code === "host-unreachable" ? exitCodes.unreachable : exitCodes.error;
 }
 
 /** Has the effect of `--details`. */

@@ -22,9 +22,9 @@ export type SudoLog = Readonly<z.infer<typeof sudoLogSchema>>;
 
 export const sudoLogCode = "sudo-log";
 
-export function sudoLogRisk(node: string, { user }: LoggedLogin): Risk {
+export function sudoLogRisk(node: string): Risk {
   const summary = "let sudo record private keys, etcd's data and passwords in its I/O log";
-  return { kind: "sudo-log", where: node, facts: { user }, summary };
+  return { kind: "sudo-log", where: node, facts: {}, summary };
 }
 
 /** The scope of the ID is the machine, because a connection must know the ID before the cluster is observed. */
@@ -33,7 +33,7 @@ export function sudoLogScope({ machine }: LoggedLogin): Scope {
 }
 
 export function nameSudoLogRisk(node: string, login: LoggedLogin): NamedRisk {
-  return new CommandConsents().about(sudoLogScope(login)).name(sudoLogRisk(node, login));
+  return new CommandConsents().about(sudoLogScope(login)).name(sudoLogRisk(node));
 }
 
 /** Returns the next step that keeps Quorate's streams out of the log. */

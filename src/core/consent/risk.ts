@@ -63,7 +63,7 @@ interface RiskFacts extends RestoreRiskFacts {
   "revert-change": { readonly changed: readonly string[] };
   "overwrite-key": FileFacts;
   /** A setting and no outage, so the ID stays the same, and a scheduled backup can keep it. */
-  "sudo-log": { readonly user: string };
+  "sudo-log": Record<never, never>;
 }
 
 interface AdoptedCluster {

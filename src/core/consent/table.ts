@@ -269,7 +269,7 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "sudo-log": {
     meaning:
       "sudo copies what Quorate transfers to its I/O log or to a log server. Readers of that log get the private keys, etcd's data and the passwords.",
-    facts: "the machine and the user who calls sudo",
+    facts: "the machine, by its host name and machine ID",
     outage: [],
     aliases: [],
   },

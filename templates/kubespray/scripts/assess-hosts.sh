@@ -96,6 +96,11 @@ check_machines() {
     # guard: tool-missing
     problem tool-missing "$host does not have: $(values missing-tool "$host")" "install these programs"
   done
+  for host in $(without "$(having sudo-log "$seen")" "$(having accepts-sudo-log "$seen")"); do
+    # guard: sudo-log
+    problem sudo-log "sudo on $host records input or output, and its log would get the cluster's keys" \
+      "add 'Defaults:$(fact "$host" sudo-log) !log_input, !log_output' to its sudoers file; if the log may hold the keys, set quorate_accept_sudo_log=true in the inventory, and generate the recovery again"
+  done
   for host in $(having no-address "$seen"); do
     # guard: address-unknown
     problem address-unknown "$host has no ip in the inventory, and no default route" "set ip for $host in the inventory"

@@ -58,6 +58,23 @@ inspect_space() {
   fact_if "$1-writable" test -w "$place"
 }
 
+# Succeeds if the sudo that started this script records it: sudo then has a log open, or has put its own pipes in between.
+is_logged_by_sudo() {
+  [ -n "${SUDO_USER:-}" ] || return 1
+  child=$$
+  while parent=$(sed -n 's/^PPid:[[:space:]]*//p' "/proc/$child/status") && [ "${parent:-0}" -gt 1 ]; do
+    if [ "$(cat "/proc/$parent/comm")" = sudo ]; then
+      [ -z "$(find "/proc/$parent/fd" -lname '*/timing')" ] || return 0
+      for stream in 0 1; do
+        outer=$(readlink "/proc/$parent/fd/$stream")
+        case $outer in pipe:* | socket:*) [ "$outer" = "$(readlink "/proc/$child/fd/$stream")" ] || return 0 ;; esac
+      done
+    fi
+    child=$parent
+  done
+  return 1
+}
+
 inspect_machine() {
   for tool in awk find flock gzip mountpoint od openssl pgrep pkill systemctl tar; do
     command -v "$tool" >/dev/null || fact missing-tool "$tool"
@@ -70,6 +87,7 @@ inspect_machine() {
   fi
   if [ "$IS_ADDRESS_SET" = no ] && [ "$(routed_address)" != "$address" ]; then fact routed-address "$(routed_address)"; fi
   inspect_space kept "${KEPT%/*}"
+  if is_logged_by_sudo 2>/dev/null; then fact sudo-log "$SUDO_USER"; fi
 }
 
 # kubespray always writes these listeners. A member without them would look down to these scripts, even while it serves.

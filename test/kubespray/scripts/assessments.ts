@@ -95,6 +95,14 @@ export const refusedAssessments: readonly (Assessment & { readonly problems: rea
     problems: ["tool-missing", "address-differs", "disk-space", "disk-space", "controller-space"],
   },
   {
+    when: "sudo records Ansible's input or output",
+    hosts: {
+      cp1: serving(1, { "sudo-log": "ops" }),
+      cp2: serving(2, { "sudo-log": "ops", "accepts-sudo-log": "yes" }),
+    },
+    problems: ["sudo-log"],
+  },
+  {
     when: "the data directories are not as expected",
     hosts: {
       cp2: serving(2, { "other-data-directory": "/data" }),

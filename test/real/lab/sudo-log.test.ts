@@ -76,8 +76,9 @@ describe("nodes whose sudo records input and output", function () {
     await host(2).run(
       `cp /etc/etcd.env /root; echo HTTPS_PROXY=http://kim:${proxyPassword}@proxy:3128 >>/etc/etcd.env`,
     );
-    const output = await user.expect(3, `quorate init other ${nodes}`);
-    await host(2).run("cp /root/etcd.env /etc");
+    const output = await user
+      .expect(3, `quorate init other ${nodes}`)
+      .finally(() => host(2).run("cp /root/etcd.env /etc"));
     expect(idsIn(output)).to.have.length(1);
     expect(await searchLogs(lab.hosts, markers)).to.deep.equal([]);
   });

@@ -34,7 +34,7 @@ export function findLoggedNodes(
     const log = observation.kind === "observed" ? observation.sudoLog : undefined;
     if (
       log === undefined ||
-      consents?.about(sudoLogScope(log)).accepts(sudoLogRisk(node, log)) === true ||
+      consents?.about(sudoLogScope(log)).accepts(sudoLogRisk(node)) === true ||
       log.isAccepted
     )
       return [];
@@ -67,7 +67,7 @@ export function holdLoggedSecrets({ steps }: Plan, { observations, consents }: P
       ...aboutNode(node, cause),
       nextStep: excludeFromSudoLog(log),
     };
-    blockers.push(consents.about(sudoLogScope(log)).ask(refusal, sudoLogRisk(node, log)) ?? refusal);
+    blockers.push(consents.about(sudoLogScope(log)).ask(refusal, sudoLogRisk(node)) ?? refusal);
   }
   return { steps: held, blockers, notes };
 }

@@ -90,6 +90,9 @@
           {% elif inventory_hostname in quorate_plan.CONTROL_PLANE_HOSTS.split() %}
           {{ inventory_hostname }} declared-endpoint {{ kube_apiserver_endpoint | default('') | urlsplit('hostname') | default('', true) }}
           {% endif %}
+          {% if quorate_accept_sudo_log | default(false) | bool %}
+          {{ inventory_hostname }} accepts-sudo-log yes
+          {% endif %}
           {% if etcd_events_cluster_enabled | default(false) | bool %}
           {{ inventory_hostname }} events-enabled yes
           {% endif %}

@@ -1,6 +1,7 @@
 // Takes a marked Secret and the CAs' keys through a kubespray recovery, and then searches the operator's machine and the logs of the
 // hosts. test/real/lab/secrets.test.ts does the same for the other commands.
 
+import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
 import { Newcomer } from "../../lab/newcomer";
@@ -31,15 +32,21 @@ describe("a Secret and the keys of the CAs, in a kubespray recovery", function (
   });
   afterEach(() => user?.remove());
 
-  async function recoverWithoutLeak(options: string): Promise<void> {
+  /** Generates the recovery, and runs its script as the user ops. */
+  function recover(exitCode: number, options: string): Promise<string> {
     const { PATH: _path, HOME: _home, ...ansible } = ansibleEnvironment(suite.tools);
     const variables = Object.entries(ansible).map(([name, value]) => `${name}=${value}`);
     const inventory = suite.bench.writeSite(["node1", "node2", "node3"]);
+    writeFileSync(inventory, readFileSync(inventory, "utf8").replace("ansible_user=root", "ansible_user=ops"));
     const kubespray = `--kubespray-dir ${__dirname} --kubespray-version ${kubesprayTag()} --ansible ${suite.tools.playbook}`;
-    const printed = await user.expect(
-      0,
+    return user.expect(
+      exitCode,
       `export ${variables.join(" ")} PATH=$PATH:${dirname(suite.tools.playbook)} && quorate inventory -i ${inventory} ${kubespray} ${options} -o recovery && sh recovery/recover.sh`,
     );
+  }
+
+  async function recoverWithoutLeak(options: string): Promise<void> {
+    const printed = await recover(0, options);
     expect(await suite.lab.etcdctl(`get ${secretKey}`, suite.host(0))).to.contain(secret);
     const found = [
       ...[user.at("."), suite.folder].flatMap((directory) => searchFiles(directory, markers)),
@@ -52,7 +59,13 @@ describe("a Secret and the keys of the CAs, in a kubespray recovery", function (
   it("are not left by the recovery of one host, whose safety copies stay on another", async () => {
     await suite.bench.reprovision(0);
     await loseControlPlane(suite.host(0));
-    await recoverWithoutLeak("--broken-etcd node1 --broken-control-plane node1");
+    const broken = "--broken-etcd node1 --broken-control-plane node1";
+    await suite.host(1).run("echo 'Defaults log_input,log_output' >/etc/sudoers.d/zz-audit");
+    const refusal = await recover(2, broken);
+    expect(refusal.match(/(?<=sudo-log: sudo on )\w+/g)).to.include("node2").and.not.to.include("node3");
+    const input = /'(Defaults:ops [^']*)'/.exec(refusal)?.[1] ?? expect.fail(refusal);
+    await suite.host(1).run("cat >>/etc/sudoers.d/zz-audit", { input: `${input}\n` });
+    await recoverWithoutLeak(broken);
     const kept = searchFiles(join(suite.host(1).diskDirectory, "var/lib/quorate"), markers).join("\n");
     expect(kept)
       .to.contain("etcd-snapshot.db: secret")
