@@ -32,11 +32,7 @@ export function findLoggedNodes(
   return observations.flatMap((observation) => {
     const { node } = observation;
     const log = observation.kind === "observed" ? observation.sudoLog : undefined;
-    if (
-      log === undefined ||
-      consents?.about(sudoLogScope(log)).accepts(sudoLogRisk(node)) === true ||
-      log.isAccepted
-    )
+    if (log === undefined || consents?.about(sudoLogScope(log)).accepts(sudoLogRisk(node)) === true || log.isAccepted)
       return [];
     return [{ node, log }];
   });

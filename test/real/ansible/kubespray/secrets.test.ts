@@ -62,7 +62,9 @@ describe("a Secret and the keys of the CAs, in a kubespray recovery", function (
     const broken = "--broken-etcd node1 --broken-control-plane node1";
     await suite.host(1).run("echo 'Defaults log_input,log_output' >/etc/sudoers.d/zz-audit");
     const refusal = await recover(2, broken);
-    expect(refusal.match(/(?<=sudo-log: sudo on )\w+/g)).to.include("node2").and.not.to.include("node3");
+    expect(refusal.match(/(?<=sudo-log: sudo on )\w+/g))
+      .to.include("node2")
+      .and.not.to.include("node3");
     const input = /'(Defaults:ops [^']*)'/.exec(refusal)?.[1] ?? expect.fail(refusal);
     await suite.host(1).run("cat >>/etc/sudoers.d/zz-audit", { input: `${input}\n` });
     await recoverWithoutLeak(broken);
