@@ -7,7 +7,7 @@ import type { KubeSystem } from "./kube-system";
 import type { CopyPlace } from "./local-copy";
 import type { MemberId } from "./member-id";
 import type { EtcdAlarm, EtcdMember, EtcdObservation } from "./observation";
-import type { SourceComparison } from "./source-comparison";
+import type { SourceComparison, StoredState } from "./source-comparison";
 import type { EtcdVariant } from "./variant";
 
 /** The result of observing etcd on one node. */
@@ -88,6 +88,8 @@ export interface EtcdHistory extends CopyPlace {
   readonly backups: readonly EtcdBackup[];
   /** The stored snapshots that are not known to be the cluster's. They are used only if a restore names them. */
   readonly otherBackups?: readonly EtcdBackup[];
+  /** Absent while a member serves, without a backup policy, or if its store could not be read. */
+  readonly newestStored?: StoredState | undefined;
   /** Absent unless a restore is pending on real nodes. */
   readonly sourceComparison?: SourceComparison | undefined;
   /** Copies of data that differed between members. Absent: none. */

@@ -33,3 +33,10 @@ export interface SourceComparison {
   readonly obstacle?: string | undefined;
   readonly members: Readonly<Record<string, MemberComparison>>;
 }
+
+/** The newest state in the backup policy's store, including its journal. */
+export interface StoredState {
+  readonly identity: CopyIdentity;
+  readonly revision: number;
+  readonly takenAtSeconds: number;
+}

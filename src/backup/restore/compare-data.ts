@@ -10,7 +10,7 @@ import { isRecoveryError } from "../../core/errors";
 import type { ObservedView } from "../../etcd/assessment";
 import { hasClusterId, restoreFileName } from "../../etcd/cluster-id";
 import type { EtcdDeclaration, EtcdRestore } from "../../etcd/declaration";
-import { answered, clusterHeldBy, revisionHeldBy } from "../../etcd/observation";
+import { answered, clusterHeldBy, mayRun, revisionHeldBy } from "../../etcd/observation";
 import { hasDamagedData, hasUsableData } from "../../etcd/plan/restore/held-data";
 import { isUnread } from "../../etcd/plan/restore/sources";
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
@@ -60,7 +60,10 @@ export class DataComparison {
       for (const view of holders) {
         const [clusterId, revision] = [clusterHeldBy(view.etcd), revisionHeldBy(view.etcd)];
         const hasSameClusterId = snapshot && clusterId && hasClusterId(idsOf(membersOf(snapshot)), clusterId);
-        const isOpen = !isRollBack && hasSameClusterId !== false && (revision ?? 0) <= (snapshot?.revision ?? 0);
+        // The log of a member that has crashed may be ahead of its database. The restore's own stops are clean.
+        const mayHaveCrashed = source.kind === "survivor" && !mayRun(view.etcd) && !view.etcd.service.isPaused;
+        const isOpen =
+          mayHaveCrashed || (!isRollBack && hasSameClusterId !== false && (revision ?? 0) <= (snapshot?.revision ?? 0));
         members[view.node] = { hasSameClusterId, ...(isOpen && (await this.readOnce(view, nodes, snapshot))) };
       }
       const kubeSystem = kubeSystemOf(snapshot?.get(kubeSystemKey(etcd)));

@@ -46,6 +46,7 @@ import { type NamedRestore, nameRestore } from "../../runs/restore/naming";
 import { blockerOf, refusal } from "../../runs/restore/refusal";
 import { requireCopy } from "../../runs/restore/replaced-data";
 import { openSource, type RestoreData, requestedPoint, retryAdvice } from "../../runs/restore/source";
+import { replaySurvivor } from "../../runs/restore/survivor-log";
 import { sourceToResume } from "../../runs/restore/unfinished";
 import { stackEngine } from "../../stack/choose-engine";
 import { findSite } from "../backup/site";
@@ -114,7 +115,8 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
       for (const name of readdirSync(directory.path)) rmSync(resolve(directory.path, name), { recursive: true });
       const observe = (wish?: ObserveOptions) =>
         observeSkippingHashes(withRetiredNodes(site.controlPlane), nodes, wish);
-      const found = isResuming(options) ? await sourceToResume(session, await observe()) : {};
+      const findSource = isResuming(options) ? sourceToResume : options.survivor !== undefined && replaySurvivor;
+      const found = findSource ? await findSource(session, await observe()) : {};
       if (found === undefined) return undefined;
       const own = { ...session, options: { ...options, ...found, consents } };
       let observing: ReturnType<typeof observe> | undefined;

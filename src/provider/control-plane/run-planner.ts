@@ -7,6 +7,7 @@ import { Planner, type PlannerOptions } from "../../control-plane/plan/planner";
 import { userName } from "../../core/account";
 import type { NodeObservation } from "../../nodes/observation";
 import { BackupKeySearch } from "../../runs/open/backup-keys";
+import { NewestStoredSearch } from "../../runs/open/newest-stored";
 import { recordedState } from "../../runs/state/etcd-history";
 import { storedSnapshotsOf } from "../../runs/state/local-copies";
 import type { ResourceContext } from "../resource";
@@ -20,6 +21,7 @@ export function plannerFor(
 ) {
   const recorded = recordedState(context.recorded);
   const keys = new BackupKeySearch(controlPlane, recorded, process.env);
+  const stored = new NewestStoredSearch(controlPlane, process.env);
   const files = new BackupFileComparison(controlPlane, recorded, context.restoreFiles);
   const data = new RestoreDataComparison(controlPlane, recorded);
   const planner = new Planner({
@@ -28,6 +30,7 @@ export function plannerFor(
     listSnapshots: () => ({
       ...storedSnapshotsOf(controlPlane),
       ...keys.found,
+      ...stored.found,
       ...files.found,
       ...data.found,
     }),
@@ -38,7 +41,7 @@ export function plannerFor(
   });
   /** Call this before each plan. */
   const readBackups = async (observations: readonly NodeObservation[], nodes: NodeAccess): Promise<void> => {
-    await Promise.all([keys.update(observations), files.update(observations, nodes)]);
+    await Promise.all([keys.update(observations), stored.update(observations), files.update(observations, nodes)]);
     await data.update(observations, nodes);
   };
   return { planner, readBackups, files };

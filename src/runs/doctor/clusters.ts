@@ -32,6 +32,7 @@ import { type NodeObservation, observedNode, valueIn } from "../../nodes/observa
 import type { RecordedControlPlane } from "../../stack/recorded-control-plane";
 import { checkDiscoveredRecovery } from "../discovered-recovery";
 import { BackupKeySearch } from "../open/backup-keys";
+import { NewestStoredSearch } from "../open/newest-stored";
 import { nodeObserver, observeUndeclaredNodes, type WaitingSign } from "../open/observer";
 import { findRestoreOffers, offersWithoutDead, type RestoreOffer } from "./restore-offers";
 import { etcdNotAssessedKind } from "./result";
@@ -98,8 +99,9 @@ async function examineDeclared(
   );
   const observations = withoutRetired(declared, observed);
   const keys = new BackupKeySearch(controlPlane, readHistory(), process.env);
-  await keys.update(observations);
-  const history = { ...readHistory(), ...keys.found };
+  const stored = new NewestStoredSearch(controlPlane, process.env);
+  await Promise.all([keys.update(observations), stored.update(observations)]);
+  const history = { ...readHistory(), ...keys.found, ...stored.found };
   const nextStep = advice`run ${quorate("preview")} to see the repair plan`;
   const live = { ...declared, nodes: watched.nodes, roles: rolesOf(declared) };
   const { livePlan, symptoms, causes } = findCauses(live, observed, nextStep, history);

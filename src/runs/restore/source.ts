@@ -74,7 +74,8 @@ export async function openSource(
 ): Promise<RestoreData> {
   const { options, etcd, site } = session;
   const node = options.survivor;
-  if (node !== undefined) {
+  // A crashed survivor has a snapshot, which was made from its log.
+  if (node !== undefined && options.snapshot === undefined) {
     const retired = Object.entries(etcd.retired ?? {}).filter(([, { access }]) => access !== undefined);
     const names = [...Object.keys(etcd.members), ...retired.map(([name]) => name)];
     if (!names.includes(node))

@@ -19,6 +19,7 @@ import {
   replacedClusters,
 } from "../assess/cluster-identity";
 import { describeSource, findHeldData, type HeldData } from "./held-data";
+import { backupStore, storedAfter } from "./newest-stored";
 import { snapshotsOnNodes } from "./sources";
 
 /** One cluster's data that a restore replaces. */
@@ -81,16 +82,20 @@ export function withAcceptedRollBack(input: EtcdPlanInput): EtcdPlanInput {
   return { ...input, etcd: { ...etcd, restore: { ...restore, source } } };
 }
 
-/** A restore from a survivor also gives up the later writes in a stored snapshot. Naming a snapshot is a choice among them. */
+/** A restore from a survivor also gives up the later writes in a stored snapshot or backup. Naming a snapshot is a choice among them. */
 function newerSnapshots(input: EtcdPlanInput, restore: EtcdRestore): readonly HeldData[] {
   const { etcd, views, history } = input;
   const { survivor, clusterId, revision = Infinity } = describeSource(input, restore);
   const { id = clusterId } = identifyCluster({ ...etcd, restore: undefined }, observedViews(views), history);
   if (survivor === undefined || id !== clusterId) return [];
   const copy = { node: storedSnapshot, clusterId, relation: "newer", hasQuorum: false, isRefilled: false } as const;
-  return [...confirmedBackups(history), ...snapshotsOnNodes({ input }).map(({ backup }) => backup)]
+  const snapshots = [...confirmedBackups(history), ...snapshotsOnNodes({ input }).map(({ backup }) => backup)]
     .filter((backup) => backup.revision > revision)
     .map((backup) => ({ ...copy, revision: backup.revision }));
+  const stored = storedAfter(input, { clusterId, revision });
+  // guard: restore-survivor-behind-store
+  if (stored !== undefined) return [...snapshots, { ...copy, node: backupStore, revision: stored.revision }];
+  return snapshots;
 }
 
 function discardOf(input: EtcdPlanInput, restore: EtcdRestore, worst: HeldData, copies: readonly HeldData[]): Discard {
@@ -150,6 +155,8 @@ const differences: Partial<Record<HeldData["relation"], string>> = {
 
 function describeLoss(worst: HeldData, nodes: string, source: string, sourceRevision: number | undefined): string {
   const { node, relation, revision = "unknown", clusterId = unknownCluster } = worst;
+  if (node === source)
+    return `the database on ${node} is at revision ${sourceRevision}, but its write-ahead log goes on to revision ${revision}: a restore of the database would lose those writes`;
   if (relation === "newer")
     return `${source} is at revision ${sourceRevision}, but ${node} is at revision ${revision}: restoring from ${source} would lose the newer writes`;
   if (worst.isDamaged && relation === "unknown")

@@ -70,7 +70,16 @@ export function findHeldData(input: EtcdPlanInput, restore: EtcdRestore): readon
   const damaged = others
     .filter(({ node, etcd }) => hasDamagedData(etcd) && input.history.sourceComparison?.members[node]?.content)
     .map((view) => ({ ...judge(input, source, view), isDamaged: true }));
-  return [...usable, ...damaged];
+  return [...usable, ...damaged, ...writesInLog(input, restore, source)];
+}
+
+/** A restore from a stopped survivor copies only its database, which lacks the last writes before a crash. */
+// guard: restore-survivor-without-its-log
+function writesInLog({ history }: EtcdPlanInput, { source: { node = "" } }: EtcdRestore, source: Source): HeldData[] {
+  const { survivor, clusterId } = source;
+  const { revision = 0 } = history.sourceComparison?.members[node] ?? {};
+  if (survivor === undefined || revision <= (source.revision ?? Infinity)) return [];
+  return [{ node, clusterId, revision, relation: "newer", hasQuorum: false, isRefilled: false }];
 }
 
 function judge(input: EtcdPlanInput, source: Source, view: ObservedView): HeldData {

@@ -13,6 +13,7 @@ import { identityOfUnused, ownIdentity } from "../assess/own-identity";
 import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
 import { servingClusters } from "../assess/votes";
 import { type AdoptionAdvice, adviseAdoption } from "./adoption-advice";
+import { ownStoredState } from "./newest-stored";
 
 /** More directories would only distract during an outage. */
 const directoriesMax = 3;
@@ -54,12 +55,16 @@ export function adviseOnLostData(planning: Planning): LostDataAdvice | undefined
   const way = (restore: RestoreAction, what: string) => ({ restore: { ...restore, ...consent }, what });
   const offers = unused.map((data) => way(restoreOf(data), describeUnused(data)));
   const backups = [way(restoreNewestBackup, "the backup policy's newest backup")];
+  const inStoreSeconds = ownStoredState(planning.input)?.takenAtSeconds;
   const [stored] = history.backups.toSorted((a, b) => b.takenAtSeconds - a.takenAtSeconds);
-  if (stored !== undefined)
-    backups.push(
-      way({ kind: "restore", source: { kind: "snapshot", file: stored.file } }, `revision ${stored.revision}`),
+  if (stored !== undefined) {
+    const own = way(
+      { kind: "restore", source: { kind: "snapshot", file: stored.file } },
+      `revision ${stored.revision}`,
     );
-  const isStoredNewer = (stored?.takenAtSeconds ?? 0) > (unused[0]?.writtenAtSeconds ?? 0);
+    backups.splice(stored.takenAtSeconds > (inStoreSeconds ?? Infinity) ? 0 : 1, 0, own);
+  }
+  const isStoredNewer = Math.max(stored?.takenAtSeconds ?? 0, inStoreSeconds ?? 0) > (unused[0]?.writtenAtSeconds ?? 0);
   const ways = isStoredNewer ? [...backups, ...offers] : [...offers, ...backups];
   const text = joinAdvice(
     ways.map(({ restore, what }) => advice`run ${commandFor(restore)} to restore ${what}`),

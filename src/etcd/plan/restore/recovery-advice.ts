@@ -27,6 +27,7 @@ import { restoreOf, unusedDataOf } from "../assess/unused-data";
 import { findMembership, isNewMachine } from "../assess/voters";
 import { type AdoptionAdvice, adviseAdoption, adviseOnRecovered } from "./adoption-advice";
 import { adviseOnLostData } from "./lost-data-advice";
+import { withStoredFirst } from "./newest-stored";
 import {
   identityOf,
   type RestoreSource,
@@ -167,9 +168,9 @@ export function adviseSources(
     ({ kind, clusterId, revision = 0 }) =>
       kind === "serving" && (isForeign(identityOf(planning), clusterId) || revision < minimumRevision),
   );
-  // The plan does not open the policy's store.
-  const newer = sources[0]?.kind === "snapshot" ? advice`${quorate("backup", "list")} shows newer data` : undefined;
   const { etcd, history } = planning.input;
+  const isStoreUnread = history.newestStored === undefined && sources[0]?.kind === "snapshot";
+  const newer = isStoreUnread ? advice`${quorate("backup", "list")} shows newer data` : undefined;
   // A refused restore must not advise itself.
   const isRestoring = etcd.restore !== undefined && !isRestoreLeftOver(etcd, history);
   const doubt = mayLackData && !isRestoring ? "this cluster lacks your data" : newer;
@@ -183,11 +184,11 @@ export function adviseSources(
   const offered = describeOffers(offers);
   const declared = advice`${alternative}${offered.text}`;
   const ways = best ? advice`run ${commandFor(best)}${inProject(advice`; or ${declared}`)}` : declared;
-  return {
+  return withStoredFirst(planning.input, sources[0], {
     ...offered,
     text: advice`${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${ways}`,
     actions: [...offers.map(({ settings }) => editEtcd(settings)), ...restores.flatMap((restore) => restore ?? [])],
-  };
+  });
 }
 
 /** An adoption takes a command. The other offers are settings to paste. */

@@ -18,6 +18,7 @@ import { type Discard, findDiscards, restoreConsents } from "./discarded-data";
 import { findForeignSource, findForeignSurvivor } from "./foreign-source";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./goal";
 import { describeSource } from "./held-data";
+import { adviseStored, backupStore } from "./newest-stored";
 import { type Advice, advisedBlocker, adviseRecovery, adviseSources } from "./recovery-advice";
 import { isUnread, restoreSources } from "./sources";
 
@@ -89,6 +90,9 @@ function localSpaceBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker |
 function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message }: Discard): EtcdBlocker {
   const { node, relation, hasQuorum, isRefilled } = worst;
   const { revision = 0, survivor } = describeSource(planning.input, goal.restore);
+  if (node === backupStore) return refuseSource(planning, "", message, adviseStored(worst.revision ?? 0));
+  if (survivor !== undefined && node === goal.restore.source.node)
+    return refuseSource(planning, node, message, adviseReplay(planning, node));
   if (relation === "newer" && !hasQuorum) {
     const newer = restoreSources(planning).filter(
       (other) => other.kind !== "serving" && (other.revision ?? 0) > revision,
@@ -135,6 +139,12 @@ function adviseSalvage(planning: Planning, node: string): Advice {
     text: advice`to recover those writes, run ${commandFor(replay)}; if that is refused, ${salvage}`,
     actions: [replay, { kind: "investigate" }],
   };
+}
+
+function adviseReplay(planning: Planning, node: string): Advice {
+  const replay = restoreOf({ node, path: settingsOf(planning, node).dataDirectory });
+  const text = advice`start etcd on ${node} once, so that it replays the log; or run ${commandFor(replay)}`;
+  return { text, actions: [replay] };
 }
 
 function refuseSource(

@@ -1,0 +1,43 @@
+// A survivor is restored only if no later writes are known: in the backup store, or in its own write-ahead log.
+
+import { expect } from "chai";
+import { planEtcd } from "../../../src/etcd/plan/plan";
+import { change, data, declare, healthyViews, membership, nodeNames, planInput, stopped, wiped } from "./builders";
+
+const cluster = membership(nodeNames(3));
+const { clusterId, revision } = cluster;
+const lost = ["cp-1", "cp-2"].reduce((seen, node) => change(seen, node, wiped), healthyViews(cluster, nodeNames(3)));
+const views = change(lost, "cp-0", stopped, data({ offline: { revision, totalKeys: 50 } }));
+const restore = { name: "night", source: { kind: "survivor", node: "cp-0" } };
+
+function plan(history: object, settings = {}) {
+  const input = planInput(declare(3, "systemd", settings), views);
+  return planEtcd({ ...input, history: { ...input.history, ...history } });
+}
+
+const storeAt = (at: number, identity = { clusterId }) => ({
+  newestStored: { identity, revision: at, takenAtSeconds: 1 },
+});
+const firstRestore = ({ blockers }) => blockers[0].nextActions.find(({ kind }) => kind === "restore").source.kind;
+
+describe("the only survivor", () => {
+  it("is offered after the backup store, if that has later writes of its cluster", () => {
+    expect(firstRestore(plan(storeAt(revision + 1)))).to.equal("newest-backup");
+    expect(firstRestore(plan(storeAt(revision)))).to.equal("survivor");
+    expect(firstRestore(plan(storeAt(revision + 1, { clusterId: "abc" })))).to.equal("survivor");
+  });
+
+  it("needs consent while the store has later writes [guard: restore-survivor-behind-store]", () => {
+    const refused = plan(storeAt(revision + 1), { restore });
+    expect([refused.steps, firstRestore(refused)]).to.deep.equal([[], "newest-backup"]);
+    expect(refused.blockers[0].risks.map(({ kind }) => kind)).to.deep.equal(["discard-data"]);
+    expect(plan(storeAt(revision), { restore }).blockers).to.deep.equal([]);
+  });
+
+  it("needs consent while its log is ahead of its database [guard: restore-survivor-without-its-log]", () => {
+    const logAt = (at: number) => plan({ sourceComparison: { members: { "cp-0": { revision: at } } } }, { restore });
+    const refused = logAt(revision + 5);
+    expect([refused.steps, firstRestore(refused)]).to.deep.equal([[], "data-directory"]);
+    expect(logAt(revision).blockers).to.deep.equal([]);
+  });
+});
