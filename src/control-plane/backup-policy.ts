@@ -96,7 +96,14 @@ export const backupPolicySchema = z
     store: z.discriminatedUnion("kind", [directoryStore, s3Store]).describe("Where backups are stored."),
     recipients: z
       .array(z.string().regex(/^age1[0-9a-z]+$/, "must be an age public key, which starts with age1"))
-      .describe("The age public keys that backups are encrypted to. An empty list stores them unencrypted."),
+      .default([])
+      .describe(
+        "The age public keys that backups are encrypted to. Without one, no backup is taken unless `unencrypted` is set.",
+      ),
+    unencrypted: z
+      .boolean()
+      .optional()
+      .describe("Without `recipients`, stores the CA keys and every Secret in plain text. Default: false."),
     keep: retention
       .optional()
       .describe("How long to keep backups. Default: hourly for 24 hours, daily for 7 days and weekly for 4 weeks."),

@@ -864,8 +864,10 @@ export interface CertificatesArgs {
 export interface BackupPolicyArgs {
   /** Where backups are stored. */
   readonly store: UnionInput<DirectoryStoreArgs | S3StoreArgs>;
-  /** The age public keys that backups are encrypted to. An empty list stores them unencrypted. */
-  readonly recipients: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** The age public keys that backups are encrypted to. Without one, no backup is taken unless `unencrypted` is set. */
+  readonly recipients?: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** Without `recipients`, stores the CA keys and every Secret in plain text. Default: false. */
+  readonly unencrypted?: pulumi.Input<boolean>;
   /** How long to keep backups. Default: hourly for 24 hours, daily for 7 days and weekly for 4 weeks. */
   readonly keep?: pulumi.Input<BackupRetentionArgs>;
   /** More paths to archive from each node. Files that its manifests, units and kubelet name are always archived. */

@@ -20,6 +20,7 @@ function declarePolicy(site: SingleMemberSite, directory: string, recipients: re
   settings.config["quorate:backupPolicy"] = {
     store: { kind: "directory", path: directory },
     recipients,
+    unencrypted: recipients.length === 0,
     extraPaths: [pki],
   };
   fs.writeFileSync(configFile(site, "site"), stringify(settings));

@@ -1,6 +1,7 @@
 // Finds the control plane and the backup policy that a stack's program declares, for the commands that work with backups.
 
 import type { Command } from "commander";
+import { plainTextProblem } from "../../backup/plan/plain-text";
 import type { BackupPolicy } from "../../control-plane/backup-policy";
 import { advice, bareKey, declarationFile } from "../../core/advice";
 import { inputError } from "../../core/errors";
@@ -37,9 +38,17 @@ export async function findSite(
 }
 
 /** @throws RecoveryError if the control plane has no backup policy. */
-export function policyOf({ controlPlane, resource }: DeclaredControlPlane): BackupPolicy {
+export function declaredPolicy({ controlPlane, resource }: DeclaredControlPlane): BackupPolicy {
   if (controlPlane.backupPolicy !== undefined) return controlPlane.backupPolicy;
   throw inputError(`${resource} has no backup policy`, {
     hint: advice`set ${bareKey("backupPolicy")} in ${declarationFile}; docs/how-to/backups.md has an example`,
   });
+}
+
+/** Returns the policy for a command that stores backups. @throws RecoveryError if it would store plain text without an explicit request. */
+export function policyOf(site: DeclaredControlPlane): BackupPolicy {
+  const policy = declaredPolicy(site);
+  const problem = plainTextProblem(policy);
+  if (problem !== undefined) throw inputError(problem.message, { hint: problem.nextStep });
+  return policy;
 }

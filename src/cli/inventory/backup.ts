@@ -8,7 +8,7 @@ import { conflictingSources, decryptedDirectory, usesBackup } from "../../kubesp
 import type { RecoveryOptions } from "../../kubespray/read/recovery-options";
 import type { ChosenBackup } from "../../runs/kubespray/backup";
 import type { BackupSource } from "../../runs/kubespray/source";
-import { findSite, policyOf, type SiteOptions, withSite } from "../backup/site";
+import { declaredPolicy, findSite, type SiteOptions, withSite } from "../backup/site";
 import { type CommandContext, locate } from "../context";
 import { acceptOption } from "../options/accept";
 import { withIdentity } from "../options/identity";
@@ -48,7 +48,7 @@ export async function findBackupSource(
     });
   }
   const nowMs = Date.now();
-  const { store } = policyOf(await findSite(context, options));
+  const { store } = declaredPolicy(await findSite(context, options));
   return { ...options, store, cwd: locate(context, options).cwd, env: context.env, nowMs };
 }
 

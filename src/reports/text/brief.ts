@@ -11,6 +11,7 @@ type Blocker = RunResult["blockers"][number];
 /** Notes that can wait until the outage is over. A note of any other kind is always shown. */
 const housekeepingKinds: readonly string[] = [
   "backup-missing",
+  "backup-not-encrypted",
   "boot-not-checked",
   "etcd-events-unmanaged",
   "file-label-undeclared",

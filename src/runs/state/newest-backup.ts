@@ -6,10 +6,11 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isFromFuture, type VerifiedBackup } from "../../backup/plan/backup";
 import { findBackupCaMismatches } from "../../backup/plan/ca-fingerprints";
+import { plainTextProblem } from "../../backup/plan/plain-text";
 import { listStackBackups } from "../../backup/repository/local-backup-store";
 import type { StoreDeclaration } from "../../control-plane/backup-policy";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import type { Finding } from "../../core/finding";
+import { type Finding, note } from "../../core/finding";
 import type { NodeObservation } from "../../nodes/observation";
 import type { NewestBackup } from "../../reports/run-record";
 
@@ -47,8 +48,15 @@ export function startObservingBackups(
   return async (observations, nowMs) => {
     const all = [await observeBackups(backups, observations, nowMs), (await finishStore?.()) ?? { notes: [] }];
     const [backup] = all.flatMap((observed) => observed.backup ?? []).sort((a, b) => a.ageSeconds - b.ageSeconds);
-    return { ...(backup && { backup }), notes: all.flatMap(({ notes }) => notes) };
+    return { ...(backup && { backup }), notes: [...policyNotes(backupPolicy), ...all.flatMap(({ notes }) => notes)] };
   };
+}
+
+function policyNotes(policy: DeclaredBackups["backupPolicy"]): readonly Finding[] {
+  const problem = policy && plainTextProblem(policy);
+  return problem === undefined
+    ? []
+    : [note("backup-not-encrypted", "backups", problem.message, { nextStep: problem.nextStep })];
 }
 
 function startObservingStore(declaration: StoreDeclaration, env: NodeJS.ProcessEnv): () => Promise<ObservedBackups> {

@@ -16,7 +16,7 @@ export async function policyProject(storeIn: (folder: string) => StoreDeclaratio
     "quorate:topology": "kubeadm",
     "quorate:manifests": "manifests",
     "quorate:nodes": { "cp-0": { access: { kind: "simulated", world: "world.json" } } },
-    "quorate:backupPolicy": { store: storeIn(project.folder), recipients: [] },
+    "quorate:backupPolicy": { store: storeIn(project.folder), unencrypted: true },
   };
   await project.initStack("prod");
   appendFileSync(join(project.folder, "stacks/Pulumi.prod.yaml"), stringify({ config }));

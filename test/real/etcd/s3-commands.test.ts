@@ -23,7 +23,7 @@ describe("commands with a backup policy on S3", function () {
     credentials = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_SESSION_TOKEN: "" };
     await storeBackup(openStore(bucket, {}), takenAtSeconds * 1000);
     site = createSimulatedControlPlane("prod");
-    const policy = `  quorate:backupPolicy: ${JSON.stringify({ store, recipients: [] })}\n`;
+    const policy = `  quorate:backupPolicy: ${JSON.stringify({ store, unencrypted: true })}\n`;
     appendFileSync(join(site.project.folder, "stacks/Pulumi.prod.yaml"), policy);
     await site.project.succeed("stack", "init", "prod");
     expectExit(await run("up", "--yes"), 0);

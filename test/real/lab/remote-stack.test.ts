@@ -47,7 +47,7 @@ describe("a hand-written program with an s3:// backend and a second provider", f
           token: "k8s_etcd",
           storedSnapshots: "${file("snapshots")}",
         },
-        backupPolicy: { store: { kind: "directory", path: "${file("store")}" }, recipients: [] },
+        backupPolicy: { store: { kind: "directory", path: "${file("store")}" }, unencrypted: true },
       });
       const provider = new command.Provider("second");
       new command.local.Command("main", { create: "echo ${note} > ${file("note")}" }, { provider });`,
