@@ -966,7 +966,7 @@ export interface EtcdArgs {
   readonly snapshotMaxAgeMinutes?: pulumi.Input<number>;
   /** The etcd clients to stop while a lost cluster is restored. Default: the API servers. */
   readonly writers?: pulumi.Input<readonly UnionInput<WriterInStaticPodArgs | WriterInServiceArgs>[]>;
-  /** The directory on the operator's machine for snapshots that are collected before a restore. */
+  /** The directory on the operator's machine for copies of etcd's data. Default: ~/.local/state/quorate/snapshots. */
   readonly storedSnapshots?: pulumi.Input<string>;
   /** The old name of `storedSnapshots`, from the first release. */
   readonly keptSnapshots?: pulumi.Input<string>;

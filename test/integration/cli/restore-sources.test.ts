@@ -65,7 +65,7 @@ describe("the source of a restore", () => {
       "age-encryption.org/v1",
     ].entries()) {
       writeFileSync(at("given"), content);
-      await expectRejection(open({ snapshot: "given" }), index < 3 ? "input" : "unsupported");
+      await expectRejection(open({ snapshot: "given" }), index < 3 || index === 8 ? "input" : "unsupported");
     }
   });
 

@@ -160,7 +160,7 @@ describe("etcd members that are slow, misconfigured or outvoted", function () {
     expect((await project.up()).exitCode).not.to.equal(0);
     expect(expectExit(await project.up(), 3)).to.contain("etcd-majority-suspect");
     const folder = join(project.folder, "snapshots");
-    const copies = readdirSync(folder).filter((name) => name.startsWith("variant-"));
+    const copies = readdirSync(folder).filter((name) => /^variant-.*\.db$/.test(name));
     const holds = (text: string) => copies.filter((name) => readFileSync(join(folder, name)).includes(text));
     expect(copies).to.have.length(2);
     expect(holds("value-of-100").join()).to.match(/^variant-[0-9a-f]+-minority-node3-[^,]*$/);
