@@ -181,16 +181,26 @@ function compareData(stored: ClusterIdentity, { revision, takenAt }: Backup, liv
   // guard: back-up-cluster-created-again
   if (createdAtSeconds > (stored.createdAtSeconds ?? Date.parse(takenAt) / 1000))
     return { ...foreign(`etcd started empty at ${toMinute(createdAtSeconds)} UTC`), mayBeRollback: true };
-  const listed = stored.oldestKeys;
-  if (listed === undefined || live.oldestKeys === undefined) return unknown;
+  return compareKeys(stored.oldestKeys, revision, live.oldestKeys);
+}
+
+/** Checks whether two states of an etcd without kube-system cannot be from one history. */
+export function haveOtherKeys(
+  ...states: readonly (Pick<ClusterIdentity, "oldestKeys"> & { revision: number })[]
+): boolean {
+  const [earlier, later] = states.toSorted((a, b) => a.revision - b.revision);
+  return compareKeys(earlier?.oldestKeys, earlier?.revision ?? 0, later?.oldestKeys).kind === "foreign";
+}
+
+/** `listed` are the oldest keys at `revision`, and `later` those of a later state. */
+function compareKeys(listed: ClusterIdentity["oldestKeys"], revision: number, later: typeof listed): Owner {
+  if (listed === undefined || later === undefined) return unknown;
   // A key that was created before the backup and still exists must be in the backup. A restore keeps the create revisions.
   const last = listed[oldestKeysMax - 1];
-  const expected = live.oldestKeys.filter((key) =>
-    last === undefined ? Number.parseInt(key, 10) <= revision : key <= last,
-  );
+  const expected = later.filter((key) => (last === undefined ? Number.parseInt(key, 10) <= revision : key <= last));
   if (expected.some((key) => !listed.includes(key)))
     return { ...foreign("etcd has keys from before the backup's revision that the backup lacks"), mayBeRollback: true };
-  const areBothEmpty = listed.length === 0 && live.oldestKeys.length === 0;
+  const areBothEmpty = listed.length === 0 && later.length === 0;
   return expected.length > 0 || areBothEmpty ? own : unknown;
 }
 

@@ -1,20 +1,26 @@
 // Checks whether the source of `quorate restore` belongs to the declared cluster. Each doubt is a risk of its own.
 
+import { haveOtherKeys } from "../../backup/plan/ownership";
+import { findBackups } from "../../backup/repository/node-backups";
+import { identityOfBackup } from "../../backup/snapshot/label";
 import { readSnapshotMembers } from "../../backup/snapshot/members";
 import { foreignMembers } from "../../backup/snapshot/origin";
+import { scanSnapshot } from "../../backup/snapshot/scan";
 import { liveMemberBlocker } from "../../control-plane/plan/machines/missing-members";
 import { advice } from "../../core/advice";
 import { requireAccepted } from "../../core/consent/require";
 import type { Risk } from "../../core/consent/risk";
+import { isRecoveryError } from "../../core/errors";
 import { observedViews } from "../../etcd/assessment";
-import type { CopyIdentity } from "../../etcd/identity";
+import { type CopyIdentity, generationsOf, type Identity, ownershipOf } from "../../etcd/identity";
 import { identityOfUnused, ownIdentity } from "../../etcd/plan/assess/own-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { findMembership } from "../../etcd/plan/assess/voters";
-import { findForeignSource } from "../../etcd/plan/restore/foreign-source";
+import { type ForeignSource, findForeignSource, foreignSource } from "../../etcd/plan/restore/foreign-source";
 import { memberGoneRisk, otherMembersRisk } from "../../etcd/plan/restore/member-risks";
 import { isListedAt } from "../../etcd/settings";
 import type { NodeObservation } from "../../nodes/observation";
+import { backupPlaces } from "../backup/source";
 import { refusal } from "./refusal";
 import { type RestoreSession, sessionConsents } from "./session";
 
@@ -27,11 +33,11 @@ interface Source {
 }
 
 /** @throws RecoveryError "blocked" if a risk is not accepted. */
-export function checkSource(
+export async function checkSource(
   session: RestoreSession,
   { file, key: source, identity, backup }: Source,
   observations: readonly NodeObservation[],
-): void {
+): Promise<void> {
   const { etcd, site, options } = session;
   const views = observations.map(viewOf);
   const consents = sessionConsents(session, observations);
@@ -45,7 +51,10 @@ export function checkSource(
   const [node = "", path = ""] = options.dataDir?.split(":") ?? [];
   const data = { ...identity, ...identityOfUnused(observedViews(views), { node, path }) };
   const found = [data, backup?.identity ?? {}].map((copy) => findForeignSource(copy, cluster));
-  const foreign = (options.finish ?? options.goBack) === true ? undefined : found.find((own) => own !== undefined);
+  const foreign =
+    (options.finish ?? options.goBack) === true
+      ? undefined
+      : (found.find((own) => own !== undefined) ?? (await compareWithBackups(session, file, data, cluster)));
   // guard: restore-other-clusters-directory
   if (foreign !== undefined)
     ask([foreign.risk], foreign.message, [], "check the stack and the source; to restore this data anyway");
@@ -85,4 +94,32 @@ export function leftOutOfSource({ etcd, site, options }: RestoreSession, file: s
   const listed = isUnrecorded ? (readSnapshotMembers(file)?.members ?? []) : [];
   const others = listed.filter(({ peerUrls }) => !declared.some((member) => isListedAt(peerUrls, member)));
   return others.length < listed.length ? others : [];
+}
+
+/** A snapshot must be restorable without the store. */
+const storeMs = 10_000;
+
+/** A file without kube-system and without a label shows only a cluster ID. Its keys can still contradict a backup that has that ID. */
+async function compareWithBackups(
+  { context, site }: RestoreSession,
+  file: string,
+  source: CopyIdentity,
+  cluster: Identity,
+): Promise<ForeignSource | undefined> {
+  const isUnlabeled = source.clusterId === undefined && source.kubeSystem?.uid === undefined;
+  const clusterId = isUnlabeled ? generationsOf(source, cluster)?.at(-1)?.clusterId : undefined;
+  const places = clusterId && backupPlaces(context, {}, site.controlPlane, AbortSignal.timeout(storeMs));
+  if (!places) return undefined;
+  const found = await findBackups(places).catch((error) => {
+    if (!isRecoveryError(error) || error.code === "invariant") throw error;
+  });
+  const backups = (found?.backups ?? []).filter(
+    ({ record }) => record.clusterId === clusterId && ownershipOf(identityOfBackup(record), cluster).kind === "own",
+  );
+  if (backups.length === 0) return undefined;
+  const { revision, identity } = await scanSnapshot(file, []);
+  const other = backups.find(({ record }) =>
+    haveOtherKeys({ ...identity, revision }, { ...record.identity, revision: record.revision }),
+  );
+  return other && foreignSource(source, cluster, `its oldest keys are not those of backup ${other.id}`);
 }

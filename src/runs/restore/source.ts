@@ -95,7 +95,7 @@ export async function openSource(
     });
     const consents = sessionConsents(session, observations);
     const data = { ...opened, identity: identityOfFile(opened.file, etcd, opened.identity) };
-    checkSource(session, data, observations);
+    await checkSource(session, data, observations);
     if (options.files === "none")
       listRequest(consents, "unchecked-files", data, "restore without checking the CA and the keys");
     const final = options.disableEtcdAuth === true ? withoutAuthentication(session, data, consents) : data;

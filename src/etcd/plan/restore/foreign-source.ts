@@ -16,11 +16,14 @@ export function findForeignSource(source: CopyIdentity, cluster: Identity): Fore
   // The way back from a rollback needs no second consent.
   if (source.replacedBy?.some((id) => id === cluster.generations.at(-1)?.clusterId)) return undefined;
   const ownership = ownershipOf(source, cluster);
-  if (ownership.kind !== "foreign") return undefined;
+  return ownership.kind === "foreign" ? foreignSource(source, cluster, ownership.evidence) : undefined;
+}
+
+export function foreignSource(source: CopyIdentity, cluster: Identity, evidence: string): ForeignSource {
   const facts = { source: copyName(source) };
   const summary = `restore the data of cluster ${facts.source} in place of cluster ${identityName(cluster)}`;
   return {
-    message: `the data is from another cluster: ${ownership.evidence}`,
+    message: `the data is from another cluster: ${evidence}`,
     risk: { kind: "foreign-source", where: "", facts, summary },
   };
 }
