@@ -7,9 +7,12 @@ import * as path from "node:path";
 import { expect } from "chai";
 import type { Context, RootHookObject, Runnable, Suite } from "mocha";
 import type { Advice } from "../src/core/advice";
+import { riskTable } from "../src/core/consent/table";
 
 const repository = path.resolve(__dirname, "..");
 const heading = "=== ";
+/** An ID covers the day and the cluster's keys. */
+const riskId = new RegExp(`\\b(${Object.keys(riskTable).join("|")})-[0-9a-f]{10}\\b`, "g");
 
 // Commands print their own name as the user has typed it. Without this, `npx mocha` and `npm test` would get different output.
 delete process.env.npm_command;
@@ -17,8 +20,8 @@ delete process.env.npm_command;
 let current: { readonly test: Runnable; readonly texts: string[] } | undefined;
 
 /**
- * Compares text with the golden file of the running test; a list is compared as lines. Temporary directories, the repository's path
- * and loopback ports are masked. Mask anything else that varies before the call.
+ * Compares text with the golden file of the running test; a list is compared as lines. Temporary directories, the repository's path,
+ * loopback ports and risk IDs are masked. Mask anything else that varies before the call.
  */
 export function expectWording(text: Advice | undefined | readonly (Advice | undefined)[]): void {
   if (current === undefined) throw new Error("expectWording works only inside a test");
@@ -74,6 +77,7 @@ function mask(text: string): string {
     .replaceAll(repository, "<repository>")
     .replace(new RegExp(`(?:${temporary})/[\\w.-]+-\\w{6}\\b`, "g"), "<tmp>")
     .replace(/\b(127\.0\.0\.1|localhost)(:| port )[3-6]\d{4}\b/g, "$1$2<port>")
+    .replace(riskId, "$1-<id>")
     .replace(/[ \t]+$/gm, "")
     .replace(/^(?==== )/gm, " ")
     .trimEnd();

@@ -205,8 +205,8 @@ export const controlPlaneReasons = {
   "address-not-changed": {
     meaning:
       "A node is declared at a new address, but the machines do not confirm the move. Neither the node nor etcd is changed.",
-    cause: "The address has a typo, the machine has not been moved yet, or the old machine is still running.",
-    act: "Move the machine, or power off the old machine. If the new address is wrong, declare the old address again with `quorate readdress`.",
+    cause: "The address has a typo, the machine has not been moved yet, or the old machine is or may be still running.",
+    act: "Move the machine, or power off the old machine. If it is gone but its address is only silent, accept the printed risk. If the new address is wrong, declare the old address again with `quorate readdress`.",
   },
   "undo-changed": {
     meaning: "`quorate undo` restores nothing. A file was changed or deleted after the run that you want to undo.",

@@ -109,7 +109,6 @@ function nameRisk({ kind, where, facts, summary }: Risk, scope: Scope): NamedRis
     .filter(([, value]) => value !== undefined)
     .sort(([a], [b]) => (a < b ? -1 : 1));
   const outage = riskTable[kind].outage.map((mark) => scope[mark]);
-  // guard: consent-of-other-cluster
   const digest = digestOf([scope.cluster, outage, kind, where, sorted]);
   return { id: `${kind}-${digest.slice(0, 10)}`, kind, where, summary };
 }

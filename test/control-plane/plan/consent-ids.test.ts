@@ -134,7 +134,7 @@ describe("a risk's ID", () => {
   });
 
   for (const [kind, { facts, later, isOfBosh, ends }] of Object.entries<Case<RiskKind>>(cases))
-    it(`is for one cluster and one outage: ${kind} [guard: consent-of-other-cluster]`, () => {
+    it(`is for one cluster and one outage: ${kind}`, () => {
       const risk = { kind, where: "", facts, summary: "" } as Risk;
       const laterRisk = { ...risk, facts: { ...facts, ...later } } as Risk;
       for (const outage of isOfBosh ? [boshOutage()] : outages) {

@@ -32,10 +32,11 @@ describe("a failed login", () => {
     ["dns", "ssh: Could not resolve hostname cp-1", "silent"],
     ["connect", "Connection closed by UNKNOWN port 65535", undefined],
   ] as const;
-  for (const [level, message, presence] of cases)
-    it(`shows ${presence ?? "nothing"} with "${message}" [guard: refused-connection-shows-life]`, () => {
-      expect(presenceOverSsh({ level, message })).to.equal(presence);
-    });
+
+  it("shows a live machine unless it meets silence [guard: refused-connection-shows-life]", () => {
+    for (const [level, message, presence] of cases)
+      expect(presenceOverSsh({ level, message }), message).to.equal(presence);
+  });
 });
 
 describe("a restore without a project", () => {

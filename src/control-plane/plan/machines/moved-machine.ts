@@ -25,6 +25,7 @@ export function checkedMove(controlPlane: ControlPlaneDeclaration, name: string)
  * Returns why a declared move is refused. Once etcd lists the new address, the move is no longer checked, because another machine may
  * then be using the old address.
  */
+// guard: move-from-silent-address
 export function moveBlockers(
   controlPlane: ControlPlaneDeclaration,
   { node, host }: ObservedNode,
@@ -70,7 +71,6 @@ export function moveBlockers(
   const summary = isTaken
     ? `move the member, because the machine at ${move.from} is an unrelated one`
     : `move the member, because no copy of ${node} is left at ${move.from}`;
-  // guard: move-from-silent-address
   const blocker = consents.ask(refusal, { kind: "former-address", where: node, facts: { ...move, isTaken }, summary });
   return blocker === undefined ? [] : [blocker];
 }

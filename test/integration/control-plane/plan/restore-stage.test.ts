@@ -152,7 +152,7 @@ describe("a rollback", () => {
 });
 
 describe("a restore of one node out of three", () => {
-  const killed = (node: string): Fault => ({ kind: "unreachable", node, level: "connect", message: "refused" });
+  const killed = (node: string): Fault => ({ kind: "power-lost", node });
   function planAlone(request: "data" | undefined, more = {}, recorded = {}, accept = []) {
     const world = advance(
       [...wiped.slice(0, 2), killed("cp-1"), killed("cp-2")].reduce(injectFault, kubeadmWorld(3)),
