@@ -100,7 +100,7 @@ function mayHaveBeenFirst(cluster: Cluster, other: Backup, all: readonly Backup[
 }
 
 /** Checks whether both lists of CA fingerprints are known and have no CA in common. */
-export function areOtherCas(left: readonly string[], right: readonly string[]): boolean {
+function areOtherCas(left: readonly string[], right: readonly string[]): boolean {
   return left.length > 0 && right.length > 0 && !sharesFingerprint(left, right);
 }
 
