@@ -6,14 +6,18 @@ import { damageAndKill, printedRestore } from "./damaged-files";
 import { leadThrough } from "./etcd-lab";
 import { projectWithCertificates } from "./kubeadm-etcd";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
-import { expectExit, type Project } from "./project";
+import { expectExit, type Project, type RunningCommand } from "./project";
 
 describe("members with damaged files on three kubeadm nodes", function () {
   this.timeout(openTimeoutMs);
   let lab: KubeadmLab | undefined;
   let project: Project | undefined;
   let writer: CountingWriter | undefined;
+  let restore: RunningCommand | undefined;
   after(async () => {
+    // After a timeout, this puts the command's output into the log.
+    restore?.child.kill("SIGKILL");
+    await restore?.ended;
     await writer?.stop();
     project?.remove();
     await lab?.close();
@@ -33,7 +37,8 @@ describe("members with damaged files on three kubeadm nodes", function () {
     );
     const command = printedRestore((await project.preview()).output, "--survivor");
     expect(command).to.include(survivor.name);
-    expectExit(await project.run(...command, "--yes"), 0);
+    restore = project.start([...command, "--yes"]);
+    expectExit(await restore.ended, 0);
     await lab.waitHealthy();
     await writer.expectNoLoss(etcdctl, hosts);
     for (const host of others) await host.run("ls /var/lib/etcd-archive/*/member/snap/db");
