@@ -175,16 +175,9 @@ export function reportError(context: CommandContext, thrown: unknown): void {
     context.stderr.write(`error: this is a bug in quorate: ${renderTrace(error)}`);
   } else if (context.jsonCommand !== undefined) {
     // Loaded lazily: JSON errors are rare.
-    const { resultOfError } = require("./error-result") as typeof import("./error-result");
+    const { exitCodeOfError, resultOfError } = require("./error-result") as typeof import("./error-result");
     context.stdout.write(renderResult(resultOfError(context.jsonCommand, error, exitCodeOfError(error))));
   } else context.stderr.write(renderError(error));
-}
-
-/** Returns the exit code for an error. Unreachable hosts have their own code, so that scheduled jobs can detect network outages. */
-export function exitCodeOfError(error: unknown): number {
-  if (!isRecoveryError(error)) return exitCodes.error;
-  if (error.code === "blocked" && error.risks !== undefined) return exitCodes.blocked;
-  return error.code === "host-unreachable" ? exitCodes.unreachable : exitCodes.error;
 }
 
 /** Has the effect of `--details`. */

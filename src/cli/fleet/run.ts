@@ -16,18 +16,10 @@ import { type ClusterOutcome, canContinueFleet, fleetResult, hasNewChanges, isCl
 import { readFleet } from "../../fleet/read-fleet";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
-import {
-  type CommandContext,
-  confirm,
-  exitCodeOfError,
-  listenForInterrupts,
-  renderResult,
-  requireConsent,
-  screenOf,
-} from "../context";
+import { type CommandContext, confirm, listenForInterrupts, renderResult, requireConsent, screenOf } from "../context";
 import { diagnose } from "../doctor";
 import { controlPlanesOf, nodesOfStack } from "../doctor/nodes";
-import { resultOfError } from "../error-result";
+import { exitCodeOfError, resultOfError } from "../error-result";
 import { toFileInputError } from "../file-errors";
 import type { AcceptOptions } from "../options/accept";
 import { asksForRisks, planWithConsent } from "../risk-prompt";
