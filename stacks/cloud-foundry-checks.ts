@@ -2,6 +2,7 @@
 // are running, a second `bosh cloud-check` finds no problems, the web UIs respond, `cf login` and `cf push` work, and an app is running.
 
 import { z } from "zod";
+import { quoteWord } from "../src/core/quote";
 import type { checksConfig } from "./bosh-config";
 
 const url = z.string().regex(/^https?:\/\/[^\s'"]+$/, "must be a URL");
@@ -61,13 +62,19 @@ export function cloudFoundryChecks(
       : [{ name: "cf-login", command: `cf api ${quote(asked.cfLogin.api)} && cf auth`, timeoutSeconds }]),
     ...(asked.cfPush === undefined
       ? []
-      : [{ name: "cf-push", command: `cf push ${asked.cfPush.app} -p ${quote(asked.cfPush.path)}`, timeoutSeconds }]),
+      : [
+          {
+            name: "cf-push",
+            command: `cf push ${quoteWord(asked.cfPush.app)} -p ${quote(asked.cfPush.path)}`,
+            timeoutSeconds,
+          },
+        ]),
     ...(asked.containers === undefined
       ? []
       : [
           {
             name: "containers",
-            command: `cf app ${asked.containers.app}`,
+            command: `cf app ${quoteWord(asked.containers.app)}`,
             expect: ["^instances: +([0-9]+)/\\1$"],
             timeoutSeconds,
           },

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { containsPrivateKey } from "../src/backup/private-key";
 import { isJsonObject, type JsonObject, type JsonValue, mapValues, objectAt } from "../src/core/json";
+import { quoteWord } from "../src/core/quote";
 
 function secretSetting(meaning: string, fallback: string) {
   return z
@@ -29,7 +30,7 @@ export const secretSettings = {
 };
 
 function setCommand(name: string): string {
-  return `\`quorate config set --secret quorate:${name}${name.endsWith("Key") ? " < KEY_FILE" : ""}\``;
+  return `\`quorate config set --secret quorate:${quoteWord(name)}${name.endsWith("Key") ? " < KEY_FILE" : ""}\``;
 }
 
 /** Returns an error for each credential that is not encrypted, or is inside a node's access. */

@@ -3,6 +3,7 @@
 import { durationText } from "../core/duration";
 import { type Finding, note } from "../core/finding";
 import { isRoutineLine } from "../core/last-error";
+import { quoteWord } from "../core/quote";
 import { shortenMessage } from "../core/shorten-message";
 import type { ContainerObservation } from "./container-observation";
 import { containersOf, type ObservedNode, valueIn } from "./observation";
@@ -60,7 +61,7 @@ export function noteSlowCrashes(node: ObservedNode): readonly Finding[] {
     return note(slowCrashKind, node.node, cause, {
       about: pod,
       evidence: shortenMessage(previous?.message ?? "").slice(0, 300),
-      nextStep: `run \`crictl ps -a --name ${pod}\` on ${node.node} to see whether it restarts again`,
+      nextStep: `run \`crictl ps -a --name ${quoteWord(pod)}\` on ${node.node} to see whether it restarts again`,
     });
   });
 }

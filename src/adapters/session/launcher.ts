@@ -1,6 +1,7 @@
 // Starts every script of one node: as root, inside a frame, and with the sudo password if there is one.
 
 import { createHash } from "node:crypto";
+import { quoteWord } from "../../core/quote";
 import type { LoggedLogin } from "../../nodes/sudo-log";
 import { type Command, isConnectionLost, type ProcessChannel, type ProcessEnd, startChannel } from "../channel";
 import type { LogCheck } from "../node-shell";
@@ -110,7 +111,7 @@ export class Launcher {
   /** Kills our own sudo at its prompt. At the end of its input, PAM would count a second failure toward locking the account. */
   private async stopSudo({ sudoCaller }: Frame): Promise<void> {
     if (sudoCaller === undefined) return;
-    const { file, args, environment = {} } = this.account.command(`kill -s KILL ${sudoCaller.pid}`);
+    const { file, args, environment = {} } = this.account.command(`kill -s KILL ${quoteWord(sudoCaller.pid)}`);
     await runProcess(file, args, { environment, timeoutMs: 10_000 });
   }
 

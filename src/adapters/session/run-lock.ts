@@ -2,6 +2,7 @@
 
 import { renderLockCommands } from "../../control-plane/text/step-script";
 import { knownFields } from "../../core/known-fields";
+import { quoteWord } from "../../core/quote";
 import type { LockOutcome } from "../../core/step";
 import { textOf } from "../run-process";
 import { newBoundary, outcomeOf, type ScriptRun, thisOperator } from "../script-run";
@@ -29,7 +30,7 @@ export class RunLock {
 
   /** Tells the probes of a session which lock is their own. */
   get sessionCommand(): string {
-    return `export QUORATE_RUN=${this.runId}`;
+    return `export QUORATE_RUN=${quoteWord(this.runId)}`;
   }
 
   /** Takes the lock in `session`, which must be idle. */

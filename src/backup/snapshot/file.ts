@@ -31,9 +31,9 @@ interface Packing {
 }
 
 const unpack = (command: string) => (file: string) =>
-  `unpack it with \`(umask 077; ${command} <${file} >unpacked.db)\`, and pass ./unpacked.db`;
+  `unpack it with \`(umask 077; ${command} <${quoteWord(file)} >unpacked.db)\`, and pass ./unpacked.db`;
 const extract = (command: string) => (file: string) =>
-  `extract it with \`${command} ${file}\`, and pass the snapshot file or the member/snap/db in it`;
+  `extract it with \`${command} ${quoteWord(file)}\`, and pass the snapshot file or the member/snap/db in it`;
 
 const ageMagic = "age-encryption.org/";
 const gzipMagic = "\x1f\x8b";
@@ -89,8 +89,7 @@ function startOf(path: string): string {
 function checkUnpacked(path: string, given: string): CheckedFile {
   const start = startOf(path);
   const packing = packings.find(({ magic, at }) => start.startsWith(magic, at));
-  if (packing !== undefined)
-    throw unsupportedError(`${given} is ${packing.name}`, { hint: packing.hint(quoteWord(given)) });
+  if (packing !== undefined) throw unsupportedError(`${given} is ${packing.name}`, { hint: packing.hint(given) });
   if (statSync(path).size % pageBytes !== 0)
     return { path, sha256: verifySnapshotHash(path, given).sha256, warnings: [] };
   openSnapshot(path, { name: given }).close();

@@ -6,7 +6,7 @@ import type { PolicyFile, PolicyRecord } from "../policy-record";
 export function renderPolicyGuide(record: PolicyRecord): string {
   const isEncrypted = record.recipients.length > 0;
   const unseal = ({ name }: PolicyFile): string =>
-    isEncrypted ? `age --decrypt --identity "$KEY_FILE" ${name} | gunzip` : `gunzip < ${name}`;
+    isEncrypted ? `age --decrypt --identity "$KEY_FILE" ${quoteWord(name)} | gunzip` : `gunzip < ${quoteWord(name)}`;
   const open = (file: PolicyFile): string => {
     if (file.role === "snapshot")
       return `${unseal(file)} > snapshot.db && echo '${file.dataSha256}  snapshot.db' | sha256sum -c`;
@@ -19,7 +19,7 @@ export function renderPolicyGuide(record: PolicyRecord): string {
     ...(record.missingNodes.length === 0 ? [] : [`Files are missing for: ${record.missingNodes.join(", ")}.`]),
     "",
     "To restore the cluster, run in the Quorate project:",
-    `  quorate restore ${record.id}${isEncrypted ? ' --identity "$KEY_FILE"' : ""}`,
+    `  quorate restore ${quoteWord(record.id)}${isEncrypted ? ' --identity "$KEY_FILE"' : ""}`,
     "",
     "To verify the backup without Quorate, run in this directory:",
     ...record.files.map(({ sha256, name }) => `  echo '${sha256}  ${name}' | sha256sum -c`),

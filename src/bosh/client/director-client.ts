@@ -4,6 +4,7 @@
 import type { Clock } from "../../core/clock";
 import { countText } from "../../core/count";
 import { inputError, isRecoveryError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
 import { type Section, seen, unknown, valueIn } from "../../nodes/observation";
 import { type InstanceRef, instanceName, parseInstanceName } from "../deployment";
 import type { DirectorAccess, InstanceChange, TaskProgress } from "../director-access";
@@ -124,7 +125,7 @@ export function directorClient(
     },
     observeProblems: (deployment) =>
       session.readOptional(problemsOf(deployment), parseProblems, {
-        500: `the director returned 500, which happens when a stale problem refers to a deleted instance; \`bosh -d ${deployment} cck --report\` clears it`,
+        500: `the director returned 500, which happens when a stale problem refers to a deleted instance; \`bosh -d ${quoteWord(deployment)} cck --report\` clears it`,
       }),
     applyResolutions: async (deployment, chosen, onProgress) => {
       const resolutions = Object.fromEntries(chosen.map(({ problemId, resolution }) => [problemId, resolution]));

@@ -1,5 +1,6 @@
 // Runs commands on BOSH instances. As with `bosh ssh`, a temporary user is created first, and the regular OpenSSH adapter logs in as
 // that user. The director reports the instance's address and host key, and no other host key is accepted.
+
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { SshConnection } from "../../adapters/open-ssh-node/connection";
@@ -10,6 +11,7 @@ import { applyThrough, type RunScript } from "../../adapters/script-run";
 import { SessionLink } from "../../adapters/session/session-link";
 import { sshHome } from "../../core/account";
 import { isRecoveryError, RecoveryError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
 import { renderTemplate } from "../../core/template";
 import { type InstanceRef, instanceName } from "../deployment";
 import type { InstanceAccess, MonitObservation } from "../director-access";
@@ -69,7 +71,7 @@ async function restartThrough(run: RunScript, node: string, service: string): Pr
   // Pass on the outcome's message unchanged: it is not known here whether the command ran or how it exited.
   throw new RecoveryError({
     code: "command-failed",
-    message: `monit restart ${service} on ${node}: ${outcome.message}`,
+    message: `monit restart ${quoteWord(service)} on ${node}: ${outcome.message}`,
     retriable: outcome.kind !== "failed",
     nodeName: node,
   });

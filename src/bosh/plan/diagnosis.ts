@@ -3,6 +3,7 @@
 
 import { type Finding, note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
+import { quoteWord } from "../../core/quote";
 import type { BoshBlocker, BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
 import {
   type DiagnosedInstance,
@@ -186,7 +187,7 @@ export function strayProblems(
         reason: "unattributed-problem",
         where: deployment,
         message: describe(problemLine(problem)),
-        nextStep: `scan again with \`bosh -d ${deployment} cck --report\`; if the problem remains, resolve it manually with \`bosh -d ${deployment} cck\``,
+        nextStep: `scan again with \`bosh -d ${quoteWord(deployment)} cck --report\`; if the problem remains, resolve it manually with \`bosh -d ${quoteWord(deployment)} cck\``,
       })),
   };
 }

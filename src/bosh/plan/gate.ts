@@ -6,6 +6,7 @@ import { Consents } from "../../core/consent";
 import { dayOf } from "../../core/consent/scope";
 import type { Disturbance } from "../../core/disturbance";
 import { gate, type Hazard, type Situation, type Standing } from "../../core/gate";
+import { quoteWord } from "../../core/quote";
 import { attemptsOn } from "../attempt";
 import type { BoshBlocker, DeploymentCase, DiagnosedCase } from "../bosh-plan";
 import { type DiagnosedInstance, type FailingProcess, isEtcdFailing } from "../condition";
@@ -174,7 +175,7 @@ function stopHazards({ declaration, instance, condition }: GatedInstance): reado
     reason: "stop-unexplained",
     where,
     message: `${where} was ${describeCondition(condition)}; task ${laterDeployId} ran later and may have been meant to keep it stopped`,
-    nextStep: advice`to keep it stopped, run \`bosh -d ${declaration.deployment} stop --no-converge ${where}\`; if it must always run, list it in ${configKey("mustRun")}`,
+    nextStep: advice`to keep it stopped, run \`bosh -d ${quoteWord(declaration.deployment)} stop --no-converge ${quoteWord(where)}\`; if it must always run, list it in ${configKey("mustRun")}`,
   };
   const summary = `start ${where}, although task ${laterDeployId} may have been meant to keep it stopped`;
   return [

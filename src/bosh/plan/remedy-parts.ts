@@ -4,6 +4,7 @@
 import { type Advice, advice, quorate } from "../../core/advice";
 import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
+import { quoteWord } from "../../core/quote";
 import { type BoshAttempt, findUntouched } from "../attempt";
 import type { BoshBlocker, BoshBlockerReason, DeploymentCase } from "../bosh-plan";
 import type { DiagnosedInstance } from "../condition";
@@ -92,12 +93,12 @@ export function notCarriedOut(given: InstanceCase): Remedy | undefined {
   if (step.kind === "restartProcess")
     return refuse(
       `could not restart ${step.process} on ${name}, so the repair will not escalate: ${why}`,
-      advice`find out why \`bosh -d ${declaration.deployment} ssh ${name}\` fails, or restart the process manually (\`sudo /var/vcap/bosh/bin/monit restart ${step.process}\`), then run ${quorate("up")} again`,
+      advice`find out why \`bosh -d ${quoteWord(declaration.deployment)} ssh ${quoteWord(name)}\` fails, or restart the process manually (\`sudo /var/vcap/bosh/bin/monit restart ${quoteWord(step.process)}\`), then run ${quorate("up")} again`,
     );
   if (step.kind === "deleteVm")
     return refuse(
       `could not delete the VM of ${name}: ${why}`,
-      advice`if the client lacks the bosh.admin scope, ask an admin to run \`bosh -d ${declaration.deployment} delete-vm ${step.vmCid}\`, then run ${quorate("up")}`,
+      advice`if the client lacks the bosh.admin scope, ask an admin to run \`bosh -d ${quoteWord(declaration.deployment)} delete-vm ${quoteWord(step.vmCid)}\`, then run ${quorate("up")}`,
     );
   return refuse(
     `no repair was run on ${name}: ${why}`,

@@ -5,6 +5,7 @@
 import { advice, quorate } from "../../core/advice";
 import { unreachable } from "../../core/errors";
 import { note } from "../../core/finding";
+import { quoteWord } from "../../core/quote";
 import { attemptsOn } from "../attempt";
 import type { DeploymentCase } from "../bosh-plan";
 import { type DiagnosedInstance, type FailingProcess, instanceNeedsRepair, isEtcdFailing } from "../condition";
@@ -79,7 +80,7 @@ function awaitStart(given: InstanceCase): Remedy {
       (tried.length === 0 && listingOf({ ...given, instance })?.jobState === "starting"),
   );
   if (!isStuck) return remedyOf([waitForInstance(given, `${name} is starting`)]);
-  const nextStep = advice`read its logs (\`bosh -d ${declaration.deployment} logs ${name}\`), then run ${quorate("up")} again`;
+  const nextStep = advice`read its logs (\`bosh -d ${quoteWord(declaration.deployment)} logs ${quoteWord(name)}\`), then run ${quorate("up")} again`;
   return blocked(given, "remedies-exhausted", `${name} is starting and has not come up`, nextStep);
 }
 
@@ -103,8 +104,8 @@ function noProcessFailing(given: InstanceCase): Remedy {
     "no-process-failing",
     `cannot repair ${name}: its agent ${agentState}, and ${processState}`,
     listed?.jobState === "running"
-      ? advice`its VM never got its jobs; fix the error in \`bosh -d ${deployment} tasks --recent --all\`, then run \`bosh -d ${deployment} recreate --fix ${name}\``
-      : advice`check \`bosh -d ${deployment} instances --ps\`; on ${name}, check \`sudo /var/vcap/bosh/bin/monit summary\` and the agent's log, /var/vcap/bosh/log/current; fix the errors they report, then run ${quorate("up")} again`,
+      ? advice`its VM never got its jobs; fix the error in \`bosh -d ${quoteWord(deployment)} tasks --recent --all\`, then run \`bosh -d ${quoteWord(deployment)} recreate --fix ${quoteWord(name)}\``
+      : advice`check \`bosh -d ${quoteWord(deployment)} instances --ps\`; on ${name}, check \`sudo /var/vcap/bosh/bin/monit summary\` and the agent's log, /var/vcap/bosh/log/current; fix the errors they report, then run ${quorate("up")} again`,
   );
 }
 

@@ -1,6 +1,7 @@
 // Repairs for a stopped instance that should run: the instance is listed in `mustRun`, or an unfinished or failed task left it stopped.
 
 import { note } from "../../core/finding";
+import { quoteWord } from "../../core/quote";
 import { canChangeOneInstance, oneInstanceSince } from "../director-version";
 import { describeCondition, mustRun } from "./diagnosis";
 import {
@@ -43,14 +44,15 @@ export function startStoppedJobs(given: InstanceCase): Remedy {
     given,
     "remedies-exhausted",
     `${reason}, and starting them failed${attempt.message === undefined ? "" : `: ${attempt.message}`}`,
-    `read /var/vcap/sys/log/*/pre-start.stderr.log (\`bosh -d ${declaration.deployment} logs ${name}\`), fix the error, then ${describeStart(given)}`,
+    `read /var/vcap/sys/log/*/pre-start.stderr.log (\`bosh -d ${quoteWord(declaration.deployment)} logs ${quoteWord(name)}\`), fix the error, then ${describeStart(given)}`,
   );
 }
 
 /** Returns instructions for starting an instance manually. */
 function describeStart({ name, declaration: { deployment }, observation }: InstanceCase): string {
-  if (canChangeOneInstance(observation.version)) return `run \`bosh -d ${deployment} start --no-converge ${name}\``;
-  return `if the last deploy failed (\`bosh -d ${deployment} tasks --recent\`), fix it and deploy again; only if it succeeded, run \`bosh -d ${deployment} start ${name}\``;
+  if (canChangeOneInstance(observation.version))
+    return `run \`bosh -d ${quoteWord(deployment)} start --no-converge ${quoteWord(name)}\``;
+  return `if the last deploy failed (\`bosh -d ${quoteWord(deployment)} tasks --recent\`), fix it and deploy again; only if it succeeded, run \`bosh -d ${quoteWord(deployment)} start ${quoteWord(name)}\``;
 }
 
 function start(given: InstanceCase, reason: string): Remedy {

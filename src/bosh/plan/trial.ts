@@ -6,6 +6,7 @@ import type { Consents } from "../../core/consent";
 import type { Risk } from "../../core/consent/risk";
 import type { Hazard } from "../../core/gate";
 import { memoized } from "../../core/memoized";
+import { quoteWord } from "../../core/quote";
 import { attemptsOn, isRejectedReboot } from "../attempt";
 import type { BoshBlocker, DiagnosedCase } from "../bosh-plan";
 import { type DiagnosedInstance, failingProcesses, instanceNeedsRepair } from "../condition";
@@ -84,7 +85,7 @@ export function trialHazards(
   // guard: bosh-second-deletion
   if (lost !== undefined && isDestructive(level)) {
     const message = `deleting no further VM, because the VM of ${instanceName(lost.instance)} could not be created`;
-    const nextStep = advice`fix the error in \`bosh -d ${where} tasks --recent --all\`, then run ${quorate("up")} again`;
+    const nextStep = advice`fix the error in \`bosh -d ${quoteWord(where)} tasks --recent --all\`, then run ${quorate("up")} again`;
     return [{ refusal: { reason: "trial-failed", where, message, nextStep } }];
   }
   // A new VM is known to bring lost files back.
@@ -109,7 +110,7 @@ function failedTrialHazards(where: string, failed: readonly Tried[]): readonly H
       reason: "trial-failed",
       where,
       message: `not repeating a repair on other VMs, because it did not help ${instanceName(diagnosed.instance)}: ${describeCondition(diagnosed.condition)}`,
-      nextStep: `find out why, with \`bosh -d ${where} tasks --recent --all\` and the instance's logs`,
+      nextStep: `find out why, with \`bosh -d ${quoteWord(where)} tasks --recent --all\` and the instance's logs`,
     },
     risk: failedTrial(diagnosed),
   }));

@@ -1,5 +1,6 @@
 // Restarts one process on an instance with monit.
 
+import { quoteWord } from "../../core/quote";
 import { done } from "../carry-out";
 import { etcdProcess } from "../condition";
 import { instanceName } from "../deployment";
@@ -20,7 +21,7 @@ export const restartProcess: BoshStepKind<InstanceStep<"restartProcess"> & { rea
     escalationCondition: () => "if it still fails",
   },
   describe: ({ process, instance }) => `restart ${process} on ${instanceName(instance)}`,
-  variables: ({ process }) => ({ restartCommand: `sudo /var/vcap/bosh/bin/monit restart ${process}` }),
+  variables: ({ process }) => ({ restartCommand: `sudo /var/vcap/bosh/bin/monit restart ${quoteWord(process)}` }),
   carryOut: async ({ deployment, instance, process }, { instances }) => {
     await instances.restartProcess(deployment, instance, process);
     return done;

@@ -1,6 +1,7 @@
 // Detects a certificate or key file that is empty or is not valid PEM, which a power failure or a full disk can leave behind.
 
 import { type Advice, advice, quorate } from "../../core/advice";
+import { quoteWord } from "../../core/quote";
 import type { Cause, CauseFinding } from "../cause";
 import { matchServerErrors, matchUnitErrors } from "../log-search";
 import type { NodeFacts } from "../node-facts";
@@ -87,13 +88,13 @@ export function restoreActions(node: string, path: string): Pick<CauseFinding, "
 export function restoreAdvice(path: string): Advice {
   const kubeconfig = /^\/etc\/kubernetes\/(scheduler|controller-manager)\.conf$/.exec(path)?.[1];
   if (kubeconfig !== undefined)
-    return `move what is left of ${path} aside, then run \`kubeadm init phase kubeconfig ${kubeconfig}\` (with --config if the API server does not use the default address)`;
+    return `move what is left of ${path} aside, then run \`kubeadm init phase kubeconfig ${quoteWord(kubeconfig)}\` (with --config if the API server does not use the default address)`;
   if (sharedFile.test(path))
     return advice`copy ${path} from another control-plane node, where it is the same, or move what is left of it aside and restore it with ${restorePaths(path)}; do not generate a new one`;
   const name = kubeadmNameOf(path.replace(/\.key$/, ".crt"));
   if (name === undefined) return `restore ${path} from a backup`;
   const pair = path.replace(/\.(crt|key)$/, "");
-  return advice`move what is left of ${pair}.crt and ${pair}.key aside; then restore them with ${restorePaths(`${pair}.crt`, `${pair}.key`)}, or run \`kubeadm init phase certs ${name} --config FILE\` with the cluster's configuration`;
+  return advice`move what is left of ${pair}.crt and ${pair}.key aside; then restore them with ${restorePaths(`${pair}.crt`, `${pair}.key`)}, or run \`kubeadm init phase certs ${quoteWord(name)} --config FILE\` with the cluster's configuration`;
 }
 
 /** Only missing files are written, so the command needs no node. */

@@ -6,6 +6,7 @@ import { describeFault, toMinute } from "../../certificates/fault-text";
 import { commonNameOf, factsOf } from "../../certificates/pem";
 import { checkValidity } from "../../certificates/rules";
 import { advice, configKey, quorate } from "../../core/advice";
+import { quoteWord } from "../../core/quote";
 import { type Cause, type CauseFinding, certificateBlock } from "../cause";
 import { depthOf } from "../dependencies";
 import { kubeletCredentialsMissing, rotatedCertificate } from "../kubelet/credentials-missing";
@@ -92,7 +93,7 @@ function foldExpired(found: readonly CauseFinding[]): readonly CauseFinding[] {
 export function renewalAdvice(path: string): string {
   const name = kubeadmNameOf(path);
   if (name !== undefined)
-    return `run \`kubeadm certs renew ${name}\` on this node, then restart the component that uses it`;
+    return `run \`kubeadm certs renew ${quoteWord(name)}\` on this node, then restart the component that uses it`;
   if (path.startsWith("/var/vcap/"))
     return "rotate the certificate through the BOSH director, which manages it (TKGI: `tkgi rotate-certificates`)";
   if (path.startsWith("/etc/ssl/etcd/"))

@@ -10,11 +10,12 @@ type Refusal = readonly [problem: string, repair: (path: string, directory: stri
 
 const wrongType: Refusal = [
   "has the wrong type, or one of its parents does",
-  (path) => `see what is in the way with \`namei -l ${path}\`, and move it aside`,
+  (path) => `see what is in the way with \`namei -l ${quoteWord(path)}\`, and move it aside`,
 ];
 const brokenMount: Refusal = [
   "is on a mount whose server is gone",
-  (_path, directory) => `start that server or unmount it; \`grep -F ${directory} /proc/mounts\` shows the mount`,
+  (_path, directory) =>
+    `start that server or unmount it; \`grep -F ${quoteWord(directory)} /proc/mounts\` shows the mount`,
 ];
 const damagedDisk: Refusal = [
   "is on a failing disk or a damaged file system",
@@ -27,17 +28,17 @@ const refusals: Readonly<Record<string, Refusal>> = {
   "no such file or directory": [
     "does not exist",
     (path) =>
-      `restore ${path}, or correct the setting that names it; \`namei -l ${path}\` shows the missing part or link`,
+      `restore ${path}, or correct the setting that names it; \`namei -l ${quoteWord(path)}\` shows the missing part or link`,
   ],
   "permission denied": [
     "is not accessible",
     (path) =>
-      `fix its mode or owner (\`namei -l ${path}\`), a noexec mount (\`findmnt -T ${path}\`), or the SELinux or AppArmor rule that denies it`,
+      `fix its mode or owner (\`namei -l ${quoteWord(path)}\`), a noexec mount (\`findmnt -T ${quoteWord(path)}\`), or the SELinux or AppArmor rule that denies it`,
   ],
   "operation not permitted": [
     "cannot be changed",
     (path, directory) =>
-      `if \`lsattr -d ${path} ${directory}\` shows i or a, remove that attribute with \`chattr -ia ${directory} ${path}\`; otherwise look for a security module or a restriction of the unit`,
+      `if \`lsattr -d ${quoteWord(path)} ${quoteWord(directory)}\` shows i or a, remove that attribute with \`chattr -ia ${quoteWord(directory)} ${quoteWord(path)}\`; otherwise look for a security module or a restriction of the unit`,
   ],
   "not a directory": wrongType,
   "is a directory": wrongType,
@@ -72,14 +73,14 @@ export const pathUnusable: Cause = {
       if (repair === undefined || path === undefined || path.startsWith("/proc/")) return [];
       // A member that finds its data moved aside would start empty.
       if (about === "etcd" && repair === wrongType[1]) return [];
-      const restart = node.pod(program) === undefined ? `; then run \`systemctl restart ${program}\`` : "";
+      const restart = node.pod(program) === undefined ? `; then run \`systemctl restart ${quoteWord(program)}\`` : "";
       return [
         {
           about,
           path,
           cause: `${effect}, because ${path} ${problem} (${reason})`,
           evidence: errorText(error),
-          nextStep: `${repair(quoteWord(path), quoteWord(dirname(path)))}${restart}`,
+          nextStep: `${repair(path, dirname(path))}${restart}`,
         },
       ];
     }),

@@ -1,5 +1,6 @@
 // Traces a program's deciding error to one of its settings: by a flag or a value that the error quotes, or by the error's subject.
 
+import { quoteWord } from "../../core/quote";
 import type { Cause } from "../cause";
 import { errorText } from "../log-search";
 import type { NodeFacts, ServerFacts } from "../node-facts";
@@ -77,7 +78,7 @@ export const settingRejected: Cause = {
       const text = errorText(error);
       const found = findSetting(node, program, text);
       if (found === undefined) return [];
-      const restart = node.pod(program) === undefined ? `, then run \`systemctl restart ${program}\`` : "";
+      const restart = node.pod(program) === undefined ? `, then run \`systemctl restart ${quoteWord(program)}\`` : "";
       return [
         {
           about,

@@ -1,5 +1,6 @@
 // Detects an exhausted kernel limit: inotify, open files, processes, keys or tracked connections.
 
+import { quoteWord } from "../../core/quote";
 import type { Cause, CauseFinding } from "../cause";
 import { listNames, matchNodeError, matchServerErrors } from "../log-search";
 import type { NodeFacts } from "../node-facts";
@@ -13,7 +14,7 @@ interface Limit {
 
 /** The command never lowers a limit: it sets twice the current value, plus `extra`. */
 const raise = (key: string, extra: number, unit: string) =>
-  `raise it with \`sysctl -w ${key}=$(($(sysctl -n ${key}) * 2 + ${extra}))\`, save the value in /etc/sysctl.d, then run \`systemctl restart ${unit}\``;
+  `raise it with \`sysctl -w ${quoteWord(key)}=$(($(sysctl -n ${quoteWord(key)}) * 2 + ${extra}))\`, save the value in /etc/sysctl.d, then run \`systemctl restart ${quoteWord(unit)}\``;
 
 /** Most specific first. inotify reports its limits as EMFILE and ENOSPC. Sources: inotify_init(2), inotify_add_watch(2), fork(2). */
 const limits: readonly Limit[] = [
@@ -36,7 +37,7 @@ const limits: readonly Limit[] = [
     name: "open files",
     pattern: /too many open files/i,
     advise: (unit) =>
-      `raise it with \`mkdir -p /etc/systemd/system/${unit}.service.d && printf '[Service]\\nLimitNOFILE=1048576\\n' > /etc/systemd/system/${unit}.service.d/zz-open-files.conf\`, then run \`systemctl daemon-reload && systemctl restart ${unit}\`; if the stack declares files, capture the new one; a container gets the new limit when it restarts`,
+      `raise it with \`mkdir -p /etc/systemd/system/${quoteWord(unit)}.service.d && printf '[Service]\\nLimitNOFILE=1048576\\n' > /etc/systemd/system/${quoteWord(unit)}.service.d/zz-open-files.conf\`, then run \`systemctl daemon-reload && systemctl restart ${quoteWord(unit)}\`; if the stack declares files, capture the new one; a container gets the new limit when it restarts`,
   },
   {
     name: "processes and threads",

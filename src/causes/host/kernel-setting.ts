@@ -1,5 +1,6 @@
 // Detects kernel settings that the kubelet requires: sysctls and cgroup controllers.
 
+import { quoteWord } from "../../core/quote";
 import type { Cause, CauseFinding } from "../cause";
 import { matchNodeError } from "../log-search";
 import type { NodeFacts } from "../node-facts";
@@ -32,7 +33,7 @@ function findSysctls(node: NodeFacts): readonly CauseFinding[] {
       about: found.about,
       cause: `${found.effect}: with protectKernelDefaults, it requires ${settings.join(", ")}`,
       evidence: found.line,
-      nextStep: `run \`sysctl -w ${settings.join(" ")} && systemctl restart kubelet\`, and save the values in /etc/sysctl.d`,
+      nextStep: `run \`sysctl -w ${settings.map(quoteWord).join(" ")} && systemctl restart kubelet\`, and save the values in /etc/sysctl.d`,
     },
   ];
 }

@@ -55,7 +55,7 @@ export const portDropped: Cause = {
 function adviseRemoval(rule: string, port: string): string {
   const otherwise = "or add an earlier rule that allows the other nodes";
   if (!rule.startsWith("-A "))
-    return `find the rule's table, chain and handle with \`nft -a list ruleset | grep -E 'table|chain|${port}'\`, and delete it with nft delete rule; ${otherwise}`;
+    return `find the rule's table, chain and handle with \`nft -a list ruleset | grep -E ${quoteWord(`table|chain|${port}`)}\`, and delete it with nft delete rule; ${otherwise}`;
   const words = (rule.slice(3).match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? []).map((word) =>
     quoteWord(word.startsWith('"') ? word.slice(1, -1).replace(/\\(.)/g, "$1") : word),
   );
@@ -89,7 +89,7 @@ function findClosedByDefault(node: NodeFacts, peers: readonly NodeFacts[]): Caus
   const allowPeers =
     sources.length === 0
       ? ""
-      : ` and \`iptables -I INPUT -s ${sources.join(",")} -p tcp -m multiport --dports ${closed.join(",")} -j ACCEPT\``;
+      : ` and \`iptables -I INPUT -s ${quoteWord(sources.join(","))} -p tcp -m multiport --dports ${closed.join(",")} -j ACCEPT\``;
   return {
     about,
     cause: `the firewall drops packets by default, and no rule allows ports ${closed.join(", ")}`,

@@ -1,5 +1,6 @@
 // Detects an unknown kubelet flag.
 
+import { quoteWord } from "../../core/quote";
 import type { Cause } from "../cause";
 import { matchUnitErrors } from "../log-search";
 
@@ -18,7 +19,7 @@ export const kubeletFlagUnknown: Cause = {
         about: "kubelet",
         cause: `the kubelet cannot start: unknown flag ${match[1]}`,
         evidence: line,
-        nextStep: `find the flag with \`grep -rn -- ${match[1]} /var/lib/kubelet/kubeadm-flags.env /etc/default /etc/sysconfig /etc/systemd/system\`, remove it, then run \`systemctl restart kubelet\``,
+        nextStep: `find the flag with \`grep -rn -- ${quoteWord(match[1] ?? "")} /var/lib/kubelet/kubeadm-flags.env /etc/default /etc/sysconfig /etc/systemd/system\`, remove it, then run \`systemctl restart kubelet\``,
       }),
     ),
 };

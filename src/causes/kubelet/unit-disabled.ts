@@ -1,6 +1,7 @@
 // Detects a kubelet or a container runtime that is stopped and does not start at boot.
 
 import { advice, quorate } from "../../core/advice";
+import { quoteWord } from "../../core/quote";
 import { componentOfService } from "../../nodes/declaration";
 import { valueIn } from "../../nodes/observation";
 import type { Cause } from "../cause";
@@ -24,7 +25,7 @@ export const unitDisabled: Cause = {
       .map(({ name }) => name);
     const [first] = names;
     if (first === undefined) return [];
-    const enable = `\`systemctl enable --now ${names.join(" ")}\``;
+    const enable = `\`systemctl enable --now ${names.map(quoteWord).join(" ")}\``;
     return [
       {
         about: componentOfService(first),

@@ -1,6 +1,7 @@
 // Reports a failing systemd unit with its last error. This is the fallback when no more specific cause matches.
 
 import { isRoutineLine, lastError } from "../../core/last-error";
+import { quoteWord } from "../../core/quote";
 import { shortenMessage } from "../../core/shorten-message";
 import { componentOfService } from "../../nodes/declaration";
 import type { UnitLine } from "../../nodes/diagnostics";
@@ -28,8 +29,8 @@ export const unitFails: Cause = {
       cause: `${program} keeps failing with an unrecognised error: ${shortenMessage(error)
         .replace(/^time="[^"]*" /, "")
         .slice(0, 300)}`,
-      evidence: `journalctl -u ${program}: ${error.slice(0, 600)}`,
-      nextStep: `Quorate has no advice for this error; read the full log with \`journalctl -u ${program} -n 200\``,
+      evidence: `journalctl -u ${quoteWord(program)}: ${error.slice(0, 600)}`,
+      nextStep: `Quorate has no advice for this error; read the full log with \`journalctl -u ${quoteWord(program)} -n 200\``,
     })),
 };
 

@@ -1,5 +1,6 @@
 // Detects a masked systemd unit.
 
+import { quoteWord } from "../../core/quote";
 import { componentOfService } from "../../nodes/declaration";
 import type { Cause } from "../cause";
 
@@ -21,7 +22,7 @@ export const unitMasked: Cause = {
         {
           about: componentOfService(name),
           cause,
-          nextStep: `find out who masked it and why, then run \`systemctl unmask ${name} && systemctl unmask --runtime ${name} && systemctl start ${name}\``,
+          nextStep: `find out who masked it and why, then run \`systemctl unmask ${quoteWord(name)} && systemctl unmask --runtime ${quoteWord(name)} && systemctl start ${quoteWord(name)}\``,
         },
       ];
     }),

@@ -35,14 +35,14 @@ export const unitProgramMissing: Cause = {
       const repair =
         lacksMode || /permission denied/i.test(reason)
           ? `run \`chmod 755 ${quoteWord(program)}\``
-          : `correct ExecStart (see \`systemctl cat ${name}\`) if the program is at another path; otherwise ${reinstallAdvice(name)}`;
+          : `correct ExecStart (see \`systemctl cat ${quoteWord(name)}\`) if the program is at another path; otherwise ${reinstallAdvice(name)}`;
       return [
         {
           about,
           path: lacksMode ? program : undefined,
           cause: `${name} cannot start because ${program} cannot be executed: ${reason}`,
           evidence: found?.line,
-          nextStep: `${repair}; then run \`systemctl daemon-reload && systemctl restart ${name}\``,
+          nextStep: `${repair}; then run \`systemctl daemon-reload && systemctl restart ${quoteWord(name)}\``,
         },
       ];
     }),

@@ -57,7 +57,7 @@ export const unitSetupFails: Cause = {
       for (const [pattern, problem, repair] of failures) {
         const evidence = recent.find((text) => pattern.test(text));
         if (evidence === undefined) continue;
-        const nextStep = `read the unit with \`systemctl cat ${name}\` and ${repair}; then run \`systemctl daemon-reload && systemctl restart ${name}\``;
+        const nextStep = `read the unit with \`systemctl cat ${quoteWord(name)}\` and ${repair}; then run \`systemctl daemon-reload && systemctl restart ${quoteWord(name)}\``;
         return [{ about, cause: `systemd cannot start ${name}, because ${problem}`, evidence, nextStep }];
       }
       return [];
@@ -65,13 +65,13 @@ export const unitSetupFails: Cause = {
 };
 
 function describeMissing(name: string, required: string, files: readonly string[]): CauseFinding {
-  const restart = `systemctl daemon-reload && systemctl restart ${name}`;
+  const restart = `systemctl daemon-reload && systemctl restart ${quoteWord(name)}`;
   const edit = `/^(Requires|Requisite|BindsTo)=/s/([= ])${required.replaceAll(".", "[.]")}( |$)/\\1/`;
   // A mount may hold the service's data, so it gets no command that drops it.
   const canEdit = files.length > 0 && /^[\w@.-]+\.(service|socket)$/.test(required);
   const removal = canEdit
     ? `run \`sed -i -E ${[edit, ...files].map(quoteWord).join(" ")} && ${restart}\``
-    : `remove it from the files that \`systemctl cat ${name}\` shows, and run \`${restart}\``;
+    : `remove it from the files that \`systemctl cat ${quoteWord(name)}\` shows, and run \`${restart}\``;
   return {
     about: componentOfService(name),
     cause: `systemd cannot start ${name}, because it requires ${required}, which does not exist`,

@@ -53,5 +53,5 @@ function adviceIfGone(name: string): Advice {
   if (name === "etcd") return "if it is gone, replace the member";
   if (!controlPlaneComponents.includes(name))
     return "if it is gone, recreate it from the manifest on another control-plane node";
-  return `if it is gone, run \`kubeadm init phase control-plane ${name.replace("kube-", "")} --config FILE\` with the cluster's configuration`;
+  return `if it is gone, run \`kubeadm init phase control-plane ${quoteWord(name.replace("kube-", ""))} --config FILE\` with the cluster's configuration`;
 }

@@ -1,5 +1,6 @@
 // Detects a process that the kernel's OOM killer terminated.
 
+import { quoteWord } from "../../core/quote";
 import { componentOfService } from "../../nodes/declaration";
 import type { Cause } from "../cause";
 import { matchUnitErrors, runtimeUnits } from "../log-search";
@@ -37,7 +38,7 @@ export const outOfMemory: Cause = {
         about: componentOfService(unit),
         cause: `${unit} was killed: out of memory`,
         evidence: line,
-        nextStep: `raise the limit if \`systemctl show -p MemoryMax,MemoryLimit ${unit}\` prints one, or check what else uses the memory: \`ps aux --sort=-rss | head\``,
+        nextStep: `raise the limit if \`systemctl show -p MemoryMax,MemoryLimit ${quoteWord(unit)}\` prints one, or check what else uses the memory: \`ps aux --sort=-rss | head\``,
       }),
     );
     return [...units, ...pods];

@@ -1,5 +1,6 @@
 // Reports a failed API check for which no rule found a cause. It quotes the error, and gives no advice about it.
 
+import { quoteWord } from "../../core/quote";
 import { findLastingApiFailures, isTakingOver, ownerOf } from "../../nodes/api/failures";
 import type { Cause } from "../cause";
 import { rejectionsOf } from "./rejections";
@@ -22,7 +23,7 @@ export const requestFails: Cause = {
     const log =
       component === "kubelet"
         ? "journalctl -u kubelet -n 100"
-        : `tail -n 100 /var/log/pods/kube-system_${component}-*/*/*.log`;
+        : `tail -n 100 /var/log/pods/kube-system_${quoteWord(component)}-*/*/*.log`;
     return [
       {
         about,

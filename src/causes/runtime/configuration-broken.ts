@@ -1,5 +1,6 @@
 // Detects an invalid container runtime configuration.
 
+import { quoteWord } from "../../core/quote";
 import type { Cause } from "../cause";
 import { errorText, matchRuntimeError } from "../log-search";
 
@@ -41,7 +42,7 @@ export const runtimeConfigurationBroken: Cause = {
           about: "runtime",
           cause: `${unit} cannot load its configuration: ${error}`,
           evidence: line.slice(0, 600),
-          nextStep: `fix that error in ${path}, then run \`systemctl restart ${unit}\`; existing containers keep running`,
+          nextStep: `fix that error in ${path}, then run \`systemctl restart ${quoteWord(unit)}\`; existing containers keep running`,
         },
       ];
     }

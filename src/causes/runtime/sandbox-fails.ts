@@ -1,5 +1,6 @@
 // Reports an error of the sandbox or the runtime that no other cause recognises, once for all pods that have it.
 
+import { quoteWord } from "../../core/quote";
 import type { Cause, DecidingError } from "../cause";
 import { hasDiskFault } from "../host/disk-faults";
 import { errorText, matchRuntimeError } from "../log-search";
@@ -22,7 +23,7 @@ export const sandboxFails: Cause = {
       about,
       cause: `${effect} because of an unrecognised error of ${program}: ${errorText(error)}`,
       evidence: line,
-      nextStep: `Quorate has no advice for this error; read the full log with \`journalctl -u ${program} -u kubelet -n 200\``,
+      nextStep: `Quorate has no advice for this error; read the full log with \`journalctl -u ${quoteWord(program)} -u kubelet -n 200\``,
     })),
 };
 

@@ -2,6 +2,7 @@
 
 import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
 import { adviseOnDenial, denialOf, etcdLoginOf } from "../../etcd/login";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import { commandName } from "../context";
@@ -25,7 +26,7 @@ export function refuseDeniedEtcd(observations: readonly NodeObservation[]): void
 
 export function etcdLoginNotes(stack: string): readonly string[] {
   if (etcdLoginOf(undefined, process.env) === undefined) return [];
-  const command = `printenv QUORATE_ETCD_PASSWORD | ${commandName()} config set --secret quorate:etcdPassword --stack ${stack}`;
+  const command = `printenv QUORATE_ETCD_PASSWORD | ${commandName()} config set --secret quorate:etcdPassword --stack ${quoteWord(stack)}`;
   return [
     `etcd's password was not stored; keep QUORATE_ETCD_PASSWORD set, or run this once the stack exists: \`${command}\``,
   ];

@@ -194,14 +194,14 @@ function describe(written: CapturedFiles, { stack, cwd, force }: CaptureOptions,
   const folder = path.relative("", cwd);
   const enter = folder === "" ? [] : [`cd ${quoteWord(folder)}`];
   // With --force the stack already exists.
-  const make = force === true ? [] : [`${commandName()} stack init ${stack}`];
+  const make = force === true ? [] : [`${commandName()} stack init ${quoteWord(stack)}`];
   const lines = [
     ...written.files.map((file) => `wrote ${file}`),
     ...written.removed.map((file) => `removed ${file}: this pod no longer runs on any node`),
     ...written.skipped.map((line) => `skipped: ${line}`),
     ...notes,
     ...(written.resurrection === undefined ? [] : [`resurrection: ${written.resurrection}`]),
-    nextStepLine(`${[...enter, ...make, `${commandName()} preview --stack ${stack}`].join(" && ")}`),
+    nextStepLine(`${[...enter, ...make, `${commandName()} preview --stack ${quoteWord(stack)}`].join(" && ")}`),
   ];
   return `${lines.join("\n")}\n`;
 }

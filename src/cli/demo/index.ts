@@ -47,7 +47,7 @@ async function demo(isKept: boolean): Promise<void> {
 }
 
 function commandsToContinue({ folder, environment }: DemoProject): readonly string[] {
-  const exports = Object.entries(environment).map(([name, value]) => `  export ${name}=${quoteWord(value)}`);
+  const exports = Object.entries(environment).map(([name, value]) => `  export ${quoteWord(name)}=${quoteWord(value)}`);
   // The PATH entry makes `quorate` resolve to the demo's command, however it was installed.
   return [`  cd ${quoteWord(folder)}`, ...exports, '  export PATH="$PWD/node_modules/.bin:$PATH"', "  quorate preview"];
 }

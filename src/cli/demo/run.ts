@@ -4,6 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as path from "node:path";
 import { convergenceError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
 import type { DemoProject } from "./project";
 
 /** Runs a command in the demo project and returns its output. @throws RecoveryError if it does not exit with `exitCode`. */
@@ -24,7 +25,10 @@ export async function runQuorate(project: DemoProject, args: readonly string[], 
   child.stderr.setEncoding("utf8").on("data", show);
   const [code, signal] = (await once(child, "close")) as [number | null, string | null];
   if (code !== exitCode) {
-    throw convergenceError(`quorate ${args.join(" ")} exited with ${code ?? signal}, expected ${exitCode}`, []);
+    throw convergenceError(
+      `quorate ${args.map(quoteWord).join(" ")} exited with ${code ?? signal}, expected ${exitCode}`,
+      [],
+    );
   }
   process.stdout.write("\n");
   return output;

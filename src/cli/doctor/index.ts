@@ -262,7 +262,12 @@ async function checkDeployment(
 
 /** `nodes` are the node options that `doctor` was given. */
 function restoreCommandOf({ action, accept = [] }: RestoreOffer, program: string, nodes: string): string {
-  return [program, ...commandWords(action).map(quoteWord), ...accept.map((id) => `--accept ${id}`), nodes].join(" ");
+  return [
+    program,
+    ...commandWords(action).map(quoteWord),
+    ...accept.map((id) => `--accept ${quoteWord(id)}`),
+    nodes,
+  ].join(" ");
 }
 
 function howToRestore(offers: readonly RestoreOffer[], program: string, nodes: string): readonly string[] {

@@ -7,6 +7,7 @@ import * as path from "node:path";
 import { privateDirectory } from "../../adapters/private-directory";
 import { systemClock } from "../../adapters/system-clock";
 import { servePracticeDirector } from "../../bosh/simulated/practice";
+import { quoteWord } from "../../core/quote";
 
 /** Serves a drill's director and prints the settings for the bosh CLI. @throws RecoveryError "input" if the drill has no director. */
 export async function serveDrillDirector(
@@ -35,10 +36,10 @@ export async function serveDrillDirector(
       `to try: ${practice.toTry}`,
       "bosh ssh is not available on these instances",
       `export BOSH_ENVIRONMENT=https://127.0.0.1:${practice.served.port}`,
-      `export BOSH_CA_CERT=${file}`,
+      `export BOSH_CA_CERT=${quoteWord(file)}`,
       "export BOSH_CLIENT=operator",
-      `export BOSH_CLIENT_SECRET=${secret}`,
-      `export BOSH_DEPLOYMENT=${practice.director.world.deployments[0]?.name ?? ""}`,
+      `export BOSH_CLIENT_SECRET=${quoteWord(secret)}`,
+      `export BOSH_DEPLOYMENT=${quoteWord(practice.director.world.deployments[0]?.name ?? "")}`,
       "serving; press ^C to stop",
       "",
     ].join("\n"),

@@ -6,6 +6,7 @@ import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { stepKey } from "../../core/planned-step";
 import { printable } from "../../core/printable";
+import { quoteWord } from "../../core/quote";
 import type { DeploymentKind } from "../../engine/events";
 import { findStack } from "../../engine/stack";
 import type { RunResult } from "../../reports/run-result";
@@ -273,7 +274,9 @@ export async function runAndRecord(
       const run = log.read(end);
       const id = saveRun(() => run, true);
       if (id !== undefined && !end.succeeded && options.json !== true && command === kind && hasReplaced(run))
-        context.stderr.write(`to restore the previous manifests: ${commandName()} undo ${id} --stack ${found.name}\n`);
+        context.stderr.write(
+          `to restore the previous manifests: ${commandName()} undo ${quoteWord(id)} --stack ${quoteWord(found.name)}\n`,
+        );
       if (options.report !== undefined) writeRunReport(resolve(context.cwd, options.report), run);
     }
   } finally {

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import { acceptedField } from "../../core/consent/ids";
 import { durationText } from "../../core/duration";
 import { nextStepLine } from "../../core/finding-text";
+import { quoteWord } from "../../core/quote";
 import { tableLines } from "../../core/table";
 import { findStack, missingStackError } from "../../engine/stack";
 import { wholeDirector } from "../../reports/run-record";
@@ -78,11 +79,11 @@ async function history(context: CommandContext, options: HistoryOptions): Promis
     const accepted = ids.length === 0 ? "" : ` Accepted: ${ids.join(", ")}.`;
     return [kept.id, kept.command, `${kept.user}@${kept.host}`, `${summarizeStoredRun(kept)}${accepted}`];
   });
-  const stackFlag = options.stack === undefined ? "" : ` --stack ${options.stack}`;
+  const stackFlag = options.stack === undefined ? "" : ` --stack ${quoteWord(options.stack)}`;
   const lines = tableLines([["RUN", "COMMAND", "USER", "RESULT"], ...rows]);
   writeData(
     context.stdout,
-    `${lines.join("\n")}\n${nextStepLine(`${commandName()} show ${runs[0]?.id}${stackFlag}`)}\n`,
+    `${lines.join("\n")}\n${nextStepLine(`${commandName()} show ${quoteWord(runs[0]?.id ?? "")}${stackFlag}`)}\n`,
   );
 }
 

@@ -7,6 +7,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { type Audience, adviceText } from "../../core/advice";
 import { acceptedField } from "../../core/consent/ids";
 import { countText } from "../../core/count";
+import { quoteWord } from "../../core/quote";
 import { findEarlierRecoveries } from "../../kubespray/derive/earlier-recovery";
 import { deriveRecovery } from "../../kubespray/prove/recovery";
 import { renderFacts } from "../../kubespray/read/facts-file";
@@ -229,7 +230,7 @@ function proofText(result: Proven, folder: string, backup: ChosenBackup | undefi
     "Playbook command:",
     `  ${command}`,
     "",
-    `To run both: ${script}`,
+    `To run both: ${quoteWord(script)}`,
   ];
   if (notes.length > 0) lines.push("", "Notes:", ...notes);
   return `${lines.join("\n")}\n`;

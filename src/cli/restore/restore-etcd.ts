@@ -212,9 +212,9 @@ function closingLines(
   // Its own advice is to look first.
   if (blockers.some(({ reason }) => reason === "run-overtaken")) return [];
   if (!isRestored) return [isHealthy ? keptOwnData : nextStepLine(`fix the error above, then ${retry}`)];
-  const command = (words: string): string => `${commandName(context.env)} ${words} ${target}`;
+  const command = (subCommand: string): string => `${commandName(context.env)} ${subCommand} ${target}`;
   const cwd = options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`;
-  const target = options.derived?.nodeOptions ?? `--stack ${stack.name}${cwd}`;
+  const target = options.derived?.nodeOptions ?? `--stack ${quoteWord(stack.name)}${cwd}`;
   const lines = ["etcd was restored."];
   if (replacedData !== undefined) {
     const { file, recipients, hasKey } = replacedData;

@@ -14,6 +14,7 @@ import { replaceKnownKey } from "../../adapters/open-ssh-node/known-hosts-file";
 import type { SshAccess } from "../../adapters/open-ssh-node/ssh-options";
 import { hostUnreachableError, inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
+import { quoteWord } from "../../core/quote";
 import { withVerboseSetting } from "../../core/verbose";
 import { ask, type CommandContext } from "../context";
 import { OldSpelling } from "../options/old-spelling";
@@ -64,7 +65,7 @@ export async function trustHost(host: string, options: TrustOptions, context: Co
   const access = accessFrom(host, options);
   const source = await hostKeySource(access);
   if (source === undefined)
-    throw inputError(`ssh could not read its configuration for ${host}; run \`ssh -G ${host}\` to see why`);
+    throw inputError(`ssh could not read its configuration for ${host}; run \`ssh -G ${quoteWord(host)}\` to see why`);
   const known = await knownKeys(source);
   if (!(await canReadOfferedKey(access)))
     throw inputError(`cannot read the host key of ${host} through a jump host: that needs OpenSSH 7.6 or later`, {

@@ -5,6 +5,7 @@ import { dirname, resolve } from "node:path";
 import { isBackupId } from "../../backup/policy-record";
 import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
 import { readUserText } from "../../core/user-file";
 import { adminKubeconfigs } from "../../nodes/api/client";
 import { parseEncryptionConfig } from "../../objects/encryption";
@@ -49,9 +50,12 @@ export function readRequest(
 function readSource(context: CommandContext, options: UndeleteOptions, file: string | undefined): SourceRequest {
   const { from, at, store } = options;
   if (store !== undefined && (file !== undefined || from === "history" || from === "wal"))
-    throw inputError(`--store and ${file === undefined ? `--from ${from}` : "--snapshot"} both name a source`, {
-      hint: "pass only one of them",
-    });
+    throw inputError(
+      `--store and ${file === undefined ? `--from ${quoteWord(from ?? "")}` : "--snapshot"} both name a source`,
+      {
+        hint: "pass only one of them",
+      },
+    );
   if (file !== undefined) {
     if (from !== undefined)
       throw inputError("--from and --snapshot both name a source", { hint: "pass only one of them" });

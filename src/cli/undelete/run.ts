@@ -99,7 +99,9 @@ async function previewAndApply(
   print("");
   const run = await applyAndRecord(context, target, connection, found, print);
   const created = creationCount(run.results.filter(({ outcome }) => outcome === "done").map(({ step }) => step));
-  const show = target.recordIn ? [`${commandName()} show ${run.id} --stack ${target.recordIn.stack.name}`] : [];
+  const show = target.recordIn
+    ? [`${commandName()} show ${quoteWord(run.id ?? "")} --stack ${quoteWord(target.recordIn.stack.name)}`]
+    : [];
   const unfinished = run.results.filter(isUnfinished).length;
   if (unfinished === 0) return finish(usualCode, `Brought back ${countText(created, "object")}${caveat}.`, show, run);
   if (!run.results.some(({ outcome }) => outcome === "failed")) {

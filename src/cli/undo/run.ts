@@ -89,9 +89,14 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
     const exitCode = isUnreachable ? exitCodes.unreachable : exitCodes.blocked;
     return finish(exitCode, "The undo was refused; nothing was changed.", outcome);
   };
-  const flags = `--stack ${stack.name}${options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`}`;
+  const stackOptions = `--stack ${quoteWord(stack.name)}${options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`}`;
   const printChoices = (): void => {
-    for (const line of describeChoices(replaced, `${id} ${flags}`, options)) print(line);
+    for (const line of describeChoices(
+      replaced,
+      `${commandName()} undo ${quoteWord(id)} ${quoteWord(stackOptions)}`,
+      options,
+    ))
+      print(line);
   };
   if (blockers.length > 0) {
     printChoices();
@@ -118,10 +123,10 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
   printRefusals(outcome.blockers);
   if (outcome.blockers.length > 0) return refuse(outcome.blockers, outcome);
   if (outcome.failures.length > 0) {
-    print(...describeFailure(outcome, stack.name, flags));
+    print(...describeFailure(outcome, stack.name, stackOptions));
     return finish(exitCodes.error, "The undo did not complete.", outcome);
   }
-  print(...describeNext(outcome, rollbacks, flags, stack.name));
+  print(...describeNext(outcome, rollbacks, stackOptions, stack.name));
   return finish(exitCodes.asWanted, `The previous ${noun}s were restored.`, outcome);
 }
 
@@ -132,12 +137,12 @@ function nounOf(rollbacks: readonly Rollback[]): string {
 /** Lists the command for each file, if there are several. One of them is often the repair for which the run was started. */
 function describeChoices(
   changes: readonly RecordedChange[],
-  run: string,
+  undoCommand: string,
   { node = [] }: UndoOptions,
 ): readonly string[] {
   const paths = [...new Set(changes.map(({ path }) => path))];
   if (paths.length < 2) return [];
-  const command = [commandName(), "undo", run, ...node.map((name) => `--node ${quoteWord(name)}`)].join(" ");
+  const command = [undoCommand, ...node.map((name) => `--node ${quoteWord(name)}`)].join(" ");
   return [
     `This undo covers ${paths.length} files, and brings back any fault that the run repaired in them. To undo only one:`,
     ...paths.map((path) => `  ${command} --file ${quoteWord(path)}`),
@@ -218,12 +223,12 @@ async function restoreControlPlane(
 }
 
 /** Describes a failed undo. A restored pod may fail to start: the run that is being undone often replaced a manifest that was broken. */
-function describeFailure({ id, failures }: UndoOutcome, stack: string, flags: string): readonly string[] {
+function describeFailure({ id, failures }: UndoOutcome, stack: string, stackOptions: string): readonly string[] {
   return [
     "some files were not restored, or their pods and services are not running:",
     ...failures.map((failure) => `  ${failure}`),
-    nextStepLine(`${commandName()} show ${id} --stack ${stack}`),
-    `to revert this undo: ${commandName()} undo ${id} ${flags}`,
+    nextStepLine(`${commandName()} show ${quoteWord(id)} --stack ${quoteWord(stack)}`),
+    `to revert this undo: ${commandName()} undo ${quoteWord(id)} ${stackOptions}`,
   ];
 }
 
@@ -231,7 +236,7 @@ function describeFailure({ id, failures }: UndoOutcome, stack: string, flags: st
 function describeNext(
   { id }: UndoOutcome,
   rollbacks: readonly Rollback[],
-  flags: string,
+  stackOptions: string,
   stack: string,
 ): readonly string[] {
   const count = rollbacks.flatMap(({ manifests, files }) => [...manifests, ...files]).length;
@@ -239,9 +244,9 @@ function describeNext(
   const keep = `keep the restored ${noun}s:`;
   return [
     `restored ${countText(count, noun)}`,
-    nextStepLine(`${commandName()} preview --stack ${stack}`),
+    nextStepLine(`${commandName()} preview --stack ${quoteWord(stack)}`),
     `If the preview reports drift, the next \`up\` will overwrite the restored ${noun}s. Choose one:`,
-    `  ${keep} ${commandName()} capture --update ${flags}`,
-    `  ${"revert this undo:".padEnd(keep.length)} ${commandName()} undo ${id} ${flags}`,
+    `  ${keep} ${commandName()} capture --update ${stackOptions}`,
+    `  ${"revert this undo:".padEnd(keep.length)} ${commandName()} undo ${id} ${stackOptions}`,
   ];
 }

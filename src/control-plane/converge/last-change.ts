@@ -2,6 +2,7 @@
 
 import { advice, inProject, quorate } from "../../core/advice";
 import { type Finding, note } from "../../core/finding";
+import { quoteWord } from "../../core/quote";
 import type { Drift, Plan } from "../control-plane-plan";
 import { type ChangeStep, changedPaths, isFileChange, isTakeBack } from "../step";
 
@@ -33,11 +34,11 @@ export function suspectLastChange(first: Plan, last: Plan, applied: readonly Cha
   const writes = applied.filter((step) => step.kind === "writeManifest" || isFileChange(step));
   const step = writes.findLast(({ node }) => node === drift?.node) ?? writes.at(-1);
   if (drift === undefined || step === undefined || isTakeBack(step)) return [];
-  const file =
-    step.kind === "writeManifest" ? `${step.manifestDirectory}/${step.fileName}` : changedPaths(step).join(", ");
+  const paths = step.kind === "writeManifest" ? [`${step.manifestDirectory}/${step.fileName}`] : changedPaths(step);
+  const file = paths.join(", ");
   const cause = `${failureOf(drift)} stopped working during this run; the first suspect is its own change to ${file} on ${step.node}`;
   const nextStep = inProject(
-    advice`to take back only that file, pass this run's ID from ${quorate("history")} and \`--file ${file.replaceAll(", ", " --file ")}\` to ${quorate("undo")}`,
+    advice`to take back only that file, pass this run's ID from ${quorate("history")} and \`--file ${paths.map(quoteWord).join(" --file ")}\` to ${quorate("undo")}`,
   );
   return [note("own-change-suspected", drift.node, cause, { path: file, nextStep })];
 }

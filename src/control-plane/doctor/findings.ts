@@ -134,7 +134,7 @@ function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextS
       return managers[manager].advise(drift.service, drift.state === "paused");
     }
     case "pod-not-running":
-      return `read the pod's log on the node: \`crictl ps -a --name ${drift.pod}\`, then \`crictl logs ID\`; if the pod has no container, read \`journalctl -u kubelet\``;
+      return `read the pod's log on the node: \`crictl ps -a --name ${quoteWord(drift.pod)}\`, then \`crictl logs ID\`; if the pod has no container, read \`journalctl -u kubelet\``;
     case "pod-outdated":
       return "if the manifest is correct, run `systemctl restart kubelet`; otherwise check `journalctl -u kubelet` for errors about it";
     case "mount-stale":

@@ -81,7 +81,7 @@ export class SentTexts {
         return `"${pieces.join("")}"`;
       });
       commands.push(
-        ...Object.entries(environment).map(([variable, value]) => `export ${variable}=${quoteWord(value)}`),
+        ...Object.entries(environment).map(([variable, value]) => `export ${quoteWord(variable)}=${quoteWord(value)}`),
         `${command} ${quoteWord(name)} ${deadlineSeconds} "${stored}"`,
         ...Object.keys(environment).map((variable) => `unset ${variable}`),
       );

@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { inputError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
 import { forwardVerboseLine } from "../../core/verbose";
 import { socketScheme } from "../../wire/private-listener";
 import { runTokenVariable } from "../../wire/run-token";
@@ -106,6 +107,6 @@ export async function startPlugin(start: PluginStart): Promise<PluginProcess> {
   await child.stop();
   const why = first === "late" ? `did not start listening within ${startTimeoutMs / 1000} s` : first;
   throw inputError(`plugin ${start.plugin.name} ${why}: ${printed.slice(0, 3).join(" ").trim()}`, {
-    hint: `run it manually for details: node ${args.join(" ")} 127.0.0.1:1`,
+    hint: `run it manually for details: node ${args.map(quoteWord).join(" ")} 127.0.0.1:1`,
   });
 }

@@ -2,6 +2,7 @@
 
 import { advice, quorate } from "../../core/advice";
 import { type Finding, note } from "../../core/finding";
+import { quoteWord } from "../../core/quote";
 import { areSameUrls } from "../../core/url";
 import { observedViews } from "../assessment";
 import { type EtcdDrift, unrecordedRevisionKind } from "../etcd-plan";
@@ -119,7 +120,7 @@ function certificateNotes(planning: Planning): readonly Finding[] {
         ? "has a certificate that is expired or not yet valid (open connections work, but new ones will be rejected)"
         : "has a certificate that expires soon (new connections will then be rejected)";
     const path = etcd.certificates.find(({ role }) => role === "peer" || role === "server")?.path ?? "";
-    const command = runnerOf(planning).renewalCommand ?? `openssl x509 -noout -dates -in ${path}`;
+    const command = runnerOf(planning).renewalCommand ?? `openssl x509 -noout -dates -in ${quoteWord(path)}`;
     const kind = expired.length > 0 ? "etcd-certificate-expired" : "etcd-certificate-expiring";
     return [note(kind, node, `etcd ${problem}: ${found.join("; ")}`, { nextStep: command })];
   });

@@ -1,6 +1,7 @@
 // The Ansible versions that each kubespray release supports. With other versions the playbook aborts or, worse, misreads conditions.
 // Source: ansible_version.yml of each tag.
 
+import { quoteWord } from "../../core/quote";
 import { compareVersions, parseVersion } from "../../core/version";
 import type { AnsibleBound, KubesprayTree, Violation } from "../recovery";
 import { tagOf } from "./kubespray-version";
@@ -49,7 +50,7 @@ export function ansibleViolation(tree: KubesprayTree, program: string, found: st
   return {
     code: "ansible-version",
     message: `${program} is version ${version ?? "unknown"}; ${describeAnsibleBound(tree)}`,
-    smallestChange: `install a supported version in a virtual environment: python3 -m venv DIR && DIR/bin/pip install '${ansibleRequirement(tree)}' netaddr, then use DIR/bin/ansible-playbook`,
+    smallestChange: `install a supported version in a virtual environment: python3 -m venv DIR && DIR/bin/pip install ${quoteWord(ansibleRequirement(tree))} netaddr, then use DIR/bin/ansible-playbook`,
   };
 }
 

@@ -4,6 +4,7 @@
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { exceeds, limitError, limits } from "../../core/limits";
+import { quoteWord } from "../../core/quote";
 import type {
   Inventory,
   InventoryComment,
@@ -185,7 +186,7 @@ export class InventoryBuilder {
     throw inputError(more === 0 ? first : `${first} (and ${countText(more, "more problem")})`, {
       problems,
       quotesFirstProblem: true,
-      hint: `fix ${this.path}, or check it with: ansible-inventory -i ${this.sources.join(" -i ")} --list`,
+      hint: `fix ${this.path}, or check it with: ansible-inventory -i ${this.sources.map(quoteWord).join(" -i ")} --list`,
     });
   }
 

@@ -2,6 +2,7 @@
 // Source: ansible-core lib/ansible/plugins/inventory/yaml.py.
 
 import { inputError, type RecoveryError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
 import type { Inventory, InventoryValue, InventoryVariable, SourcePosition } from "../inventory";
 import { EntrySyntaxError } from "./entry-syntax-error";
 import { parseHostPattern } from "./host-pattern";
@@ -89,7 +90,7 @@ export function parseVariables(path: string, text: string): readonly InventoryVa
  * names depend on their order and Ansible's YAML export does not keep it.
  */
 export function dynamicInventoryHint(path: string): string {
-  return `export it to a static file with \`ansible-inventory -i ${path} --list --yaml > hosts.yml\`, then reorder the etcd hosts in that file to match \`ansible -i ${path} etcd --list-hosts\``;
+  return `export it to a static file with \`ansible-inventory -i ${quoteWord(path)} --list --yaml > hosts.yml\`, then reorder the etcd hosts in that file to match \`ansible -i ${quoteWord(path)} etcd --list-hosts\``;
 }
 
 /**

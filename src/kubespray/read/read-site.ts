@@ -6,6 +6,7 @@ import { basename, extname, join, resolve } from "node:path";
 import { type FileText, type Parser, type ParserInput, parseBounded } from "../../core/bounded-parser";
 import { inputError } from "../../core/errors";
 import { limits } from "../../core/limits";
+import { quoteWord } from "../../core/quote";
 import { encodingOf, readUserBytes } from "../../core/user-file";
 import type { Inventory, InventoryText, Site, VariablesFile } from "../inventory";
 import { GroupTree } from "./group-tree";
@@ -128,7 +129,9 @@ export function mergeFiles(sources: readonly string[], texts: readonly Inventory
 /** Detects a file's format from the extension or else from the first lines. @throws RecoveryError "input" if it is not supported. */
 function formatOf(path: string, text: string): Inventory["format"] {
   if (text.startsWith("$ANSIBLE_VAULT;")) {
-    throw inputError(`${path} is vault-encrypted`, { hint: `decrypt it first: ansible-vault decrypt ${path}` });
+    throw inputError(`${path} is vault-encrypted`, {
+      hint: `decrypt it first: ansible-vault decrypt ${quoteWord(path)}`,
+    });
   }
   // Only an executable file is a script. In any other file, Ansible treats the shebang as a comment.
   if (text.startsWith("#!") && (statSync(path).mode & 0o111) !== 0) {
@@ -142,7 +145,7 @@ function formatOf(path: string, text: string): Inventory["format"] {
     throw inputError(
       `${path}:1: the file starts with a byte order mark, which Ansible reads as part of the first line`,
       {
-        hint: `remove it: sed -i '1s/^\\xEF\\xBB\\xBF//' ${path}`,
+        hint: `remove it: sed -i '1s/^\\xEF\\xBB\\xBF//' ${quoteWord(path)}`,
       },
     );
   }
@@ -175,7 +178,7 @@ function decode(path: string, bytes: Buffer): string {
   if (isUtf8(bytes)) return bytes.toString("utf8");
   if (encodingOf(bytes) !== "utf-8")
     throw inputError(`${path}:1: the file is UTF-16, but Ansible requires UTF-8`, {
-      hint: `convert it: iconv -f UTF-16 -t UTF-8 ${path} > converted`,
+      hint: `convert it: iconv -f UTF-16 -t UTF-8 ${quoteWord(path)} > converted`,
     });
   let line = 1;
   for (let from = 0; ; line += 1) {
@@ -184,7 +187,7 @@ function decode(path: string, bytes: Buffer): string {
     from = end + 1;
   }
   throw inputError(`${path}:${line}: the line is not valid UTF-8, which Ansible requires`, {
-    hint: `convert the file, for example from the Korean Windows encoding: iconv -f CP949 -t UTF-8 ${path} > converted`,
+    hint: `convert the file, for example from the Korean Windows encoding: iconv -f CP949 -t UTF-8 ${quoteWord(path)} > converted`,
   });
 }
 

@@ -2,6 +2,7 @@
 // (monit 5.33).
 
 import { decodeText } from "../../core/probe-output";
+import { quoteWord } from "../../core/quote";
 import type { ServiceManager, ServiceReport } from "./service-manager";
 
 export const monit: ServiceManager = {
@@ -25,8 +26,8 @@ export const monit: ServiceManager = {
   verify: (name) => ({ command: "/var/vcap/bosh/bin/monit summary", shows: `${name} running` }),
   advise: (name, isPaused) =>
     isPaused
-      ? `ask the operator who stopped it, because a repair may be in progress; then run \`/var/vcap/bosh/bin/monit start ${name}\``
-      : `find out why it stopped (its logs are in /var/vcap/sys/log), then run \`/var/vcap/bosh/bin/monit restart ${name}\``,
+      ? `ask the operator who stopped it, because a repair may be in progress; then run \`/var/vcap/bosh/bin/monit start ${quoteWord(name)}\``
+      : `find out why it stopped (its logs are in /var/vcap/sys/log), then run \`/var/vcap/bosh/bin/monit restart ${quoteWord(name)}\``,
   // monit ignores `start` for a failed process if an earlier start is still pending, so use `restart`.
   restartsFailed: true,
   runsServers: true,

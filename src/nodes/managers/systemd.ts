@@ -16,7 +16,7 @@ export const systemd: ServiceManager = {
   verify: (unit) => ({ command: `systemctl is-active ${quoteWord(unit)}`, shows: "active" }),
   advise: (unit, isPaused) =>
     isPaused
-      ? `ask the operator who masked it, because a repair may be in progress; then run \`systemctl unmask --runtime ${unit}\` and start the service`
+      ? `ask the operator who masked it, because a repair may be in progress; then run \`systemctl unmask --runtime ${quoteWord(unit)}\` and start the service`
       : `find out why it stopped (journalctl -u ${unit}), then start it`,
   restartsFailed: false,
   runsServers: false,

@@ -3,7 +3,7 @@
 import { type AddressChange, daySeconds, type RenewedCertificate } from "../../certificates/renewal";
 import { countText } from "../../core/count";
 import { onNode } from "../../core/disturbance";
-import { replaceWordEdit } from "../../core/quote";
+import { quoteWord, replaceWordEdit } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import type { NodeWorld } from "../simulated-node";
 import { nodeOf, nodeTimeMs, withNode } from "../world/node-world";
@@ -103,7 +103,7 @@ export const renewCertificates: NodeStepKind<
         certificates
           .filter(({ holder }) => holder !== "kubeconfig")
           .slice(0, 1)
-          .map(({ path }) => `openssl x509 -noout -enddate -in ${path}`)
+          .map(({ path }) => `openssl x509 -noout -enddate -in ${quoteWord(path)}`)
           .concat("kubeadm certs check-expiration")[0] ?? "",
       shows: "an expiry date well in the future",
     },

@@ -45,9 +45,10 @@ function quotationsOf({ format, json }: Document): readonly string[] {
 export async function fixFor(message: string, { object }: UndeleteStep, send: Send): Promise<string | undefined> {
   const webhook = /failed calling webhook "([^"]+)"/.exec(message)?.[1];
   if (webhook !== undefined) return webhookFix(webhook, send);
-  const edit = (what: string): string => `kubectl -n ${quoteWord(object.namespace)} edit ${what}`;
+  const edit = (...what: readonly string[]): string =>
+    `kubectl -n ${quoteWord(object.namespace)} edit ${what.map(quoteWord).join(" ")}`;
   const quota = /(?:exceeded|failed) quota: ([-a-z0-9.]+)/.exec(message)?.[1];
-  if (quota !== undefined) return `relax the quota with \`${edit(`resourcequota ${quota}`)}\`, and run undelete again`;
+  if (quota !== undefined) return `relax the quota with \`${edit("resourcequota", quota)}\`, and run undelete again`;
   if (/(maximum|minimum) \S+ usage per |limit to request ratio per /.test(message))
     return `relax the limit with \`${edit("limitrange")}\`, run undelete again, and set the limit back`;
   return undefined;

@@ -3,6 +3,7 @@
 // quorate's own observations.
 
 import { invariantError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
 import { type EtcdWorld, memberData, votersOf, votesNeeded, worldNodes } from "../../etcd/world/etcd-world";
 import { containersIn, podIdentity } from "../../nodes/pod";
@@ -77,7 +78,7 @@ export function availableManualActions(
       .map((node) => ({
         id: `kubelet-${node}`,
         title: `restart the kubelet on ${node}`,
-        command: `ssh ${node} sudo systemctl restart kubelet`,
+        command: `ssh ${quoteWord(node)} sudo systemctl restart kubelet`,
         quorum: `unchanged, because containers keep running without the kubelet (${before})`,
         action: { kind: "restart-service", node, service: "kubelet" },
       }));
@@ -105,7 +106,10 @@ export function applyManualAction(world: World, act: ControlPlaneAction) {
   if (act.kind === "by-hand")
     return { world: injectFault(world, act.fault), title: act.title, command: undefined, error: undefined };
   const { node, service } = act;
-  const action = { title: `restart ${service} on ${node}`, command: `ssh ${node} sudo systemctl restart ${service}` };
+  const action = {
+    title: `restart ${service} on ${node}`,
+    command: `ssh ${quoteWord(node)} sudo systemctl restart ${quoteWord(service)}`,
+  };
   if (nodeOf(world, node).power === "off") return { ...action, world, error: `${node} is not responding` };
   const result = restartService(world, node, service);
   return { ...action, world: advance(result.world, 1), error: result.error };

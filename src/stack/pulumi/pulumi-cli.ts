@@ -7,6 +7,7 @@ import { text as textOf } from "node:stream/consumers";
 import { commandLineText, logExchange } from "../../adapters/verbose-log";
 import { advice } from "../../core/advice";
 import { inputError, lockedError, type RecoveryError, stateError, unsupportedError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
 import { signalGroup, spawnGroup } from "../../engine/child-process";
 import { absoluteBackendUrl } from "../../engine/file-backend";
 import { cancelHint } from "../../engine/lock";
@@ -145,7 +146,7 @@ export class PulumiCli {
     // Pulumi downloads these on first use, unless downloads are disabled, as they are while a declaration is read.
     if (language !== undefined)
       return unsupportedError(`the Pulumi CLI lacks its plugin for ${language} programs`, {
-        hint: `run \`pulumi plugin install language ${language}\`, then repeat the command`,
+        hint: `run \`pulumi plugin install language ${quoteWord(language)}\`, then repeat the command`,
       });
     if (!/the stack is currently locked|\[409\] Conflict/.test(end.stderr)) return undefined;
     const holder = /created by (.+)/.exec(end.stderr)?.[1] ?? "another update";

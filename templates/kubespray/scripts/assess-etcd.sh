@@ -6,7 +6,7 @@ for marker in started prepared; do
   [ ! -e "$DIRECTORY/$marker" ] || PROGRESS=$marker
 done
 regenerate="generate a new recovery with quorate inventory --observe"
-[ "$PROGRESS" = new ] || regenerate="$regenerate --earlier $DIRECTORY"
+[ "$PROGRESS" = new ] || regenerate="$regenerate --earlier $DIRECTORY_WORD"
 everywhere="$ETCD_HOSTS $REPLACED_ETCD"
 to_stop=
 to_remove=

@@ -212,8 +212,8 @@ describe("recover.sh", () => {
     });
     expect(calls.map((line) => line.replace(/^.*recovery-vars\.yml /, ""))).to.deep.equal([
       `${folder}/out/prepare.yml`,
-      "recover-control-plane.yml --limit etcd,kube_control_plane",
-      "cluster.yml",
+      `${folder}/out/guard-reset.yml recover-control-plane.yml --limit etcd,kube_control_plane`,
+      `${folder}/out/guard-reset.yml cluster.yml`,
       `${folder}/out/finish.yml ${folder}/out/verify.yml`,
     ]);
   });

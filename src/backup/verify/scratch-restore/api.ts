@@ -7,6 +7,7 @@ import { connect as connectTls } from "node:tls";
 import { countText } from "../../../core/count";
 import { type Finding, fault, note } from "../../../core/finding";
 import { isJsonObject, type JsonObject, objectsAt, parsedJson, textAt } from "../../../core/json";
+import { quoteWord } from "../../../core/quote";
 import { type DecodedObject, dataOf, decodeObject } from "../../../objects/decode";
 import { typeName } from "../../../objects/identify";
 import { type Inventory, outlivesRestart, type StoredType } from "../../../objects/inventory";
@@ -97,7 +98,7 @@ export async function compareObjects(
 
 function checkInCluster({ group, resource }: StoredType): string {
   const type = [resource, group].filter((part) => part !== "").join(".");
-  return `check whether the cluster has the same problem with \`kubectl get --all-namespaces ${type.replace(/[^\w.-]/g, "?")}\``;
+  return `check whether the cluster has the same problem with \`kubectl get --all-namespaces ${quoteWord(type.replace(/[^\w.-]/g, "?"))}\``;
 }
 
 /** Returns each object's `namespace/name`, or the failed response. */

@@ -10,6 +10,7 @@ import { replaceFile } from "../../../core/durable-file";
 import { inputError } from "../../../core/errors";
 import { nodeLibraries } from "../../../core/node-libraries";
 import { packageRoot } from "../../../core/package-root";
+import { quoteWord } from "../../../core/quote";
 import { absoluteBackendUrl } from "../../../engine/file-backend";
 import { type FoundStack, findStack, usesPassphrase } from "../../../engine/stack";
 import { runResult } from "../../../reports/run-result";
@@ -106,7 +107,7 @@ export async function schedule(context: CommandContext, options: ScheduleOptions
   if (directory !== unitDirectory)
     steps.unshift(`Put the units in ${unitDirectory}, or pass --output ${unitDirectory}.`);
   const enabled = units.filter(({ isEnabled }) => isEnabled).map(({ name }) => name);
-  steps.push(`Run: systemctl daemon-reload && systemctl enable --now ${enabled.join(" ")}`);
+  steps.push(`Run: systemctl daemon-reload && systemctl enable --now ${enabled.map(quoteWord).join(" ")}`);
   const count = countText(units.length, "systemd unit");
   const verdict = directory === undefined ? `Generated ${count}.` : `Wrote ${count} to ${directory}.`;
   if (options.json === true) {

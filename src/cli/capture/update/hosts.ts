@@ -15,6 +15,7 @@ import { advice, quorate } from "../../../core/advice";
 import { blockedError, inputError } from "../../../core/errors";
 import { nextStepLine } from "../../../core/finding-text";
 import { mapValues } from "../../../core/json";
+import { quoteWord } from "../../../core/quote";
 import { type FoundStack, findStack } from "../../../engine/stack";
 import { observedNode } from "../../../nodes/observation";
 import { captureByHealth } from "../../../project/capture/health";
@@ -91,7 +92,12 @@ export async function updateHosts(
   const accept = consent === undefined ? [] : [consent];
   if (isSettled(await record(context, { ...options, accept })))
     return end("The declaration and the stack's state are up to date.", exitCodes.asWanted, files);
-  const up = [commandName(context.env), "up --stack", stack.name, ...accept.map((id) => `--accept ${id}`)].join(" ");
+  const up = [
+    commandName(context.env),
+    "up --stack",
+    quoteWord(stack.name),
+    ...accept.map((id) => `--accept ${quoteWord(id)}`),
+  ].join(" ");
   return end(
     `The declaration was written, but the nodes still differ from it.\n${nextStepLine(up)}`,
     exitCodes.findings,

@@ -16,6 +16,7 @@ import { nextStepLine } from "../../../core/finding-text";
 import { mapStrings, mapValues } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
 import { withoutPasswords } from "../../../core/password";
+import { quoteWord } from "../../../core/quote";
 import { type FoundStack, findStack } from "../../../engine/stack";
 import { hasHandWrittenProgram } from "../../../project/hand-written";
 import { noSecrets, openSecretValues } from "../../../project/manifest-secrets";
@@ -123,7 +124,10 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
   let exitCode: number = kept.length > 0 ? exitCodes.findings : exitCodes.asWanted;
   if (resources.some(({ hasUnreachable }) => hasUnreachable)) exitCode = exitCodes.unreachable;
   if (byHand.length > 0) exitCode = exitCodes.blocked;
-  print(verdict, ...(isWritten ? [nextStepLine(`${commandName(context.env)} preview --stack ${stack.name}`)] : []));
+  print(
+    verdict,
+    ...(isWritten ? [nextStepLine(`${commandName(context.env)} preview --stack ${quoteWord(stack.name)}`)] : []),
+  );
   if (options.json === true) {
     const changes = changed.map(({ resource, adopted, adoptedFiles, etcdVersion }) => ({
       resource,

@@ -62,7 +62,7 @@ function nextStepOf(
 /** Without another node, only the operator can tell whether the clock is wrong now, or was wrong then. */
 function adviseOnClock(node: string, affected: readonly Pick<FaultyCertificate, "path">[]): Advice {
   const names = affected.map(({ path }) => kubeadmNameOf(path));
-  const command = names.map((name) => `kubeadm certs renew ${name}`).join(" && ");
+  const command = names.map((name = "") => `kubeadm certs renew ${quoteWord(name)}`).join(" && ");
   const renew = names.includes(undefined) ? "have these certificates signed again" : `run \`${command}\` there`;
   return advice`check \`date -u\` on ${node}, and correct the clock if it is wrong; if it is right, ${renew}; then run ${quorate("up")}`;
 }

@@ -4,6 +4,7 @@ import { advice, bareKey } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import { blockedError } from "../../../core/errors";
 import { type Finding, note } from "../../../core/finding";
+import { quoteWord } from "../../../core/quote";
 import type { NodeObservation } from "../../../nodes/observation";
 import {
   excludeFromSudoLog,
@@ -92,7 +93,7 @@ export function refuseLoggedNodes(logged: readonly LoggedNode[]): void {
   const rules = [...new Set(logged.map(({ log }) => excludeFromSudoLog(log)))].join(", and ");
   const nodes = logged.map(({ node }) => node).join(", ");
   throw blockedError(`sudo on ${nodes} records input or output, and its log would get secrets`, [], {
-    hint: `${rules}; if the log may hold keys and etcd's data, run the same command with \`${risks.map(({ id }) => `--accept ${id}`).join(" ")}\``,
+    hint: `${rules}; if the log may hold keys and etcd's data, run the same command with \`${risks.map(({ id }) => `--accept ${quoteWord(id)}`).join(" ")}\``,
     risks,
   });
 }

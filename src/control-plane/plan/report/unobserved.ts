@@ -3,6 +3,7 @@
 import { shellDeniedCode } from "../../../core/finding";
 import { pendingCode } from "../../../core/inconclusive-codes";
 import { timeoutAdvice } from "../../../core/probe-timeout";
+import { quoteWord } from "../../../core/quote";
 import { hasTimeouts } from "../../../etcd/plan/assess/timeouts";
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { apiResultsOf, lastStartFor, slowApiChecks, startOf, takeoverSeconds } from "../../../nodes/api/failures";
@@ -79,7 +80,7 @@ function pendingBlockers(
     const started = startedLast(observation, first.component);
     const restarts = containersOf(observation, started)?.[0]?.restartCount ?? 0;
     const again = restarts > 1 ? ` (restart ${restarts})` : "";
-    const log = started === "kubelet" ? "journalctl -u kubelet -n 100" : `crictl ps -a --name ${started}`;
+    const log = started === "kubelet" ? "journalctl -u kubelet -n 100" : `crictl ps -a --name ${quoteWord(started)}`;
     return [
       {
         reason: pendingCode,

@@ -2,6 +2,7 @@
 // replaced data in its cache. Source: kubernetes.io, "Operating etcd clusters for Kubernetes", "Restoring an etcd cluster".
 
 import { note } from "../../../core/finding";
+import { quoteWord } from "../../../core/quote";
 import { leaderElectedPods } from "../../../nodes/api/checks";
 import { readerStart } from "../../../nodes/files/readers";
 import { observedNode } from "../../../nodes/observation";
@@ -85,7 +86,7 @@ function noteOf({ node, component }: Client) {
   const nextStep =
     component === "kubelet"
       ? "once the node works, run `systemctl restart kubelet` on it"
-      : `once the node works, run \`crictl stop $(crictl ps -q --name ${component})\` on it`;
+      : `once the node works, run \`crictl stop $(crictl ps -q --name ${quoteWord(component)})\` on it`;
   return note("restore-not-loaded", node, `${component} was not restarted after the restore`, {
     about: component,
     nextStep,

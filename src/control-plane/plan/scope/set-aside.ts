@@ -1,6 +1,7 @@
 // Leaves a node alone that an operator has set aside with `bosh stop` or `bosh ignore`, as if `ignoreChanges` covered it.
 
 import { advice, quorate } from "../../../core/advice";
+import { quoteWord } from "../../../core/quote";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
@@ -31,7 +32,7 @@ export function reportSetAside(plan: Plan, { observations, controlPlane }: Scope
       const access = controlPlane.nodes[where]?.access;
       if (reason !== "ignored-part-needed" || !commandOf(where) || access?.kind !== "bosh") return blocker;
       const undo = commandOf(where) === "bosh ignore" ? "unignore" : "start --no-converge";
-      const nextStep = advice`if ${where} may be repaired, run \`bosh -d ${access.deployment} ${undo} ${access.instance}\`; then run ${quorate("up")}`;
+      const nextStep = advice`if ${where} may be repaired, run \`bosh -d ${quoteWord(access.deployment)} ${undo} ${quoteWord(access.instance)}\`; then run ${quorate("up")}`;
       return { reason, where, message: reword(message, where), nextStep };
     }),
   };

@@ -4,6 +4,7 @@
 
 import { advice, commandFor, quorate } from "../../../core/advice";
 import type { NextAction } from "../../../core/next-action";
+import { quoteWord } from "../../../core/quote";
 import type { AssessedMember } from "../../assessment";
 import { isMemberName, isMemberUrl } from "../../declared-fields";
 import type { EtcdBlocker } from "../../etcd-plan";
@@ -76,7 +77,7 @@ export function strayAdvice(planning: Planning, stray: EtcdMember): Pick<EtcdBlo
   // etcd accepts names and URLs that are invalid in a declaration.
   if (peerUrl === undefined || isTaken || !isMemberName(name))
     return {
-      nextStep: `${keep}; to remove the member instead, run \`etcdctl member remove ${stray.id}\``,
+      nextStep: `${keep}; to remove the member instead, run \`etcdctl member remove ${quoteWord(stray.id)}\``,
       nextActions: [{ kind: "investigate" }],
     };
   const retire = commandFor({ kind: "retire-node", node: name, member: { name, peerUrl } });

@@ -4,6 +4,7 @@ import { type Advice, acceptRisks, advice, commandFor, quorate } from "../../../
 import type { NamedRisk, Risk } from "../../../core/consent/risk";
 import { type NextAction, restoreNewestBackup } from "../../../core/next-action";
 import { timeoutAdvice } from "../../../core/probe-timeout";
+import { quoteWord } from "../../../core/quote";
 import { type AssessedMember, type EtcdMemberState, observedViews } from "../../assessment";
 import type { EtcdBlocker, EtcdBlockerReason } from "../../etcd-plan";
 import { isSameId } from "../../member-id";
@@ -194,7 +195,7 @@ function movedAdvice(node: string, planning: Planning): string {
   const [listed = ""] = entry.peerUrls;
   const last = isOwn
     ? `declare formerPeerUrl: ${listed} next to its peerUrl`
-    : `run \`etcdctl member remove ${entry.id}\` on another member`;
+    : `run \`etcdctl member remove ${quoteWord(entry.id)}\` on another member`;
   return `if the member is running at ${listed}, declare that machine; to use ${node} instead, make sure that nothing is running at that address, then ${last}`;
 }
 

@@ -2,6 +2,7 @@
 
 import { knownFields } from "../../../core/known-fields";
 import { recordsOf, valuesOf } from "../../../core/probe-output";
+import { quoteWord } from "../../../core/quote";
 import { unknownWalObstacle } from "../../declared-pod";
 import { findDisagreements } from "../../disagreements";
 import { hasOwnUrls, readLaunch } from "../../launch";
@@ -55,7 +56,7 @@ function unloadedSettings({ unit }: RunnerOf<"systemd">, text: UnitText): EtcdOb
   if (!isChanged) return undefined;
   return {
     detail: `${unit} has changed since systemd loaded it, so etcd may start with other data`,
-    nextStep: `review \`systemctl cat ${unit}\`, then run \`systemctl daemon-reload\``,
+    nextStep: `review \`systemctl cat ${quoteWord(unit)}\`, then run \`systemctl daemon-reload\``,
   };
 }
 
@@ -64,13 +65,13 @@ function readDefinition(runner: RunnerOf<"systemd">, probe: MemberProbe): EtcdDe
   const text = unitTextOf(probe);
   if (text === undefined) {
     const detail = `could not read the etcd settings of ${unit}`;
-    const nextStep = `check that \`systemctl show ${unit}\` works`;
+    const nextStep = `check that \`systemctl show ${quoteWord(unit)}\` works`;
     return definitionOf("unknown", undefined, { obstacle: { detail, nextStep } });
   }
   const loadState = text.property("LoadState");
   if (loadState !== "loaded") {
     const detail = `systemd cannot start ${unit}: its load state is ${loadState}`;
-    const nextStep = `fix the unit (see \`systemctl status ${unit}\`), or set etcd.runner.unit to the correct unit`;
+    const nextStep = `fix the unit (see \`systemctl status ${quoteWord(unit)}\`), or set etcd.runner.unit to the correct unit`;
     const state = loadState === "not-found" ? "absent" : "in-place";
     return definitionOf(state, undefined, { obstacle: { detail, nextStep } });
   }

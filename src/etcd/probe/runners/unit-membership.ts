@@ -1,6 +1,7 @@
 // For etcd as a systemd unit, finds where a new initial cluster must be written so that etcd reads it.
 
 import { isJsonList } from "../../../core/json";
+import { quoteWord } from "../../../core/quote";
 import {
   computed,
   type EtcdLaunch,
@@ -76,7 +77,7 @@ function environmentObstacle(
   if (flag !== undefined)
     return {
       detail: `${unit} starts etcd with the flag --${flag}, which overrides ${environmentFile}`,
-      nextStep: `remove --${flag} from the unit's ExecStart (\`systemctl edit --full ${unit}\`), so that ${environmentFile} takes effect`,
+      nextStep: `remove --${flag} from the unit's ExecStart (\`systemctl edit --full ${quoteWord(unit)}\`), so that ${environmentFile} takes effect`,
     };
   if (!next.files.includes(environmentFile)) {
     const last = environmentFileOf(text, launch);

@@ -14,6 +14,7 @@ import { nameOf, type SimulatedInstance } from "../../../bosh/simulated/world";
 import { type BoshStep, kindOf } from "../../../bosh/step";
 import type { TaskEvent, TaskOutcome } from "../../../bosh/task";
 import { hostUnreachableError, isRecoveryError, unreachable } from "../../../core/errors";
+import { quoteWord } from "../../../core/quote";
 import { Operator } from "../../rehearsal/operator";
 import { isPlanned } from "../environment";
 import type { DrillRecord } from "../record";
@@ -78,14 +79,14 @@ export class DirectorOperator {
   } {
     const { director, instances } = this.reach;
     const { name } = this.site.world.deployment;
-    const bosh = `bosh -d ${name}`;
+    const bosh = `bosh -d ${quoteWord(name)}`;
     switch (action.kind) {
       case "bosh-cck": {
         const { resolutions } = action;
-        const options = resolutions.map((resolution) => ` --resolution=${resolution}`).join("");
+        const options = resolutions.map((resolution) => ` --resolution=${quoteWord(resolution)}`).join("");
         return {
           title: `cloud check${options === "" ? "" : ` with ${resolutions.join(", ")}`}`,
-          command: `bosh cck -d ${name}${options}${options === "" ? "" : " -n"}`,
+          command: `bosh cck -d ${quoteWord(name)}${options}${options === "" ? "" : " -n"}`,
           run: (record) => this.check(resolutions, record),
         };
       }

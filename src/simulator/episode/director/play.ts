@@ -2,6 +2,7 @@
 
 import { type BoshConvergeOptions, type BoshPlanner, convergeBosh } from "../../../bosh/converge/round";
 import { planBoshDeployment } from "../../../bosh/plan/deployment";
+import { quoteWord } from "../../../core/quote";
 import { checkAllClear, deadEnd, untrueRefusal, watchRun } from "../../checkers/director-episode";
 import { DirectorTruth } from "../../checkers/director-truth";
 import type { Violation } from "../../checkers/violation";
@@ -38,7 +39,7 @@ export async function playDirectorEpisode(
   for (let run = 0; run < runsMax && !isOver && violations.length === 0; run += 1) {
     clock.advance(reactionMs);
     const accept = risks.map(({ id }) => id);
-    say("operator", ["up", ...accept.map((id) => `--accept ${id}`)].join(" "));
+    say("operator", ["up", ...accept.map((id) => `--accept ${quoteWord(id)}`)].join(" "));
     const operator = new Operator(site, () => {});
     watchRun(
       site,

@@ -101,7 +101,13 @@ describe("the preflight's assessment", () => {
         .filter(([, value]) => value !== "")
         .map(([name, value]) => value.replace(/^/gm, `${host} ${name} `)),
     );
-    const variables = { ...outage.plan, ...setup.variables, DIRECTORY: "~", FACTS: facts.join("\n") };
+    const variables = {
+      ...outage.plan,
+      ...setup.variables,
+      DIRECTORY: "~",
+      DIRECTORY_WORD: "~",
+      FACTS: facts.join("\n"),
+    };
     const result = controller.run("assess-hosts assess-etcd assess-control-plane", { ...setup, variables });
     expect(result).to.deep.include({ error: "", changed: {}, actions: [] });
     return result;

@@ -132,6 +132,7 @@
         quorate_with: "{{ quorate_plan | combine(quorate_state) }}"
         quorate_state:
           DIRECTORY: "{{ playbook_dir }}"
+          DIRECTORY_WORD: "{{ playbook_dir | quote }}"
           FACTS: |
             {% for host in groups['all'] %}
             {{ hostvars[host].quorate_facts | default('') }}

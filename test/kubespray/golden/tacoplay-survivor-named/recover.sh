@@ -26,6 +26,14 @@ Ansible prompts for passwords once per playbook. Use a password file for an unat
 END
 }
 
+# Prints a path as a word that can be pasted into a shell.
+quote() {
+  case $1 in
+    *[!A-Za-z0-9_./-]*) printf "'%s'\n" "$(printf '%s\n' "$1" | sed "s/'/'\\\\''/g")" ;;
+    *) printf '%s\n' "$1" ;;
+  esac
+}
+
 fail() {
   printf '%s\n' "$1" >&2
   exit 1
@@ -164,7 +172,7 @@ fi
 for playbook in recover-k8s-control-plane.yml "$here/guard-reset.yml" "$here/preflight.yml" "$here/prepare.yml" "$here/finish.yml" "$here/verify.yml"; do
   if [ ! -f "$playbook" ]; then
     # guard: recover-outside-kubespray
-    fail "$playbook not found in $(pwd). Run this script from the kubespray directory, or run: KUBESPRAY_DIR=DIR $0"
+    fail "$playbook not found in $(pwd). Run this script from the kubespray directory, or run: KUBESPRAY_DIR=DIR $(quote "$here/recover.sh")"
   fi
 done
 
@@ -221,7 +229,7 @@ print_result() {
     printf '  - %s\n' 'Restart your own controllers and operators, because their caches may hold data from before the restore.'
     printf '  - %s\n' 'If a Quorate project declares this cluster, run in it: quorate capture --update --inventory hosts.ini'
   elif [ "$only_preflight" = no ] && [ -e "$here/started" ]; then
-    printf '\n%s\n' "The recovery did not finish. Fix the error above, then run $here/recover.sh again to resume it." >&2
+    printf '\n%s\n' "The recovery did not finish. Fix the error above, then run $(quote "$here/recover.sh") again to resume it." >&2
   fi
 }
 
