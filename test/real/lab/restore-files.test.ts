@@ -44,7 +44,8 @@ describe("a restore of selected files to three kubespray-style members", functio
     await host.run("rm -rf /etc/kubernetes /etc/ssl/etcd");
     const otherKey = join(project.folder, "other-key.txt");
     writeFileSync(otherKey, (await newKey()).identity, { mode: 0o600 });
-    expectExit(await restore("--path", "node1:/", "--identity", otherKey), 1);
+    const words = ["restore", "-s", project.stack, "--files-only", "--yes", "--path", "node1:/"];
+    expect(expectExit(await project.run(...words, "--identity", otherKey), 1)).to.contain("the private key of age1");
     expect(await exists(0, "/etc/kubernetes"), "nothing is changed by a refusal").to.equal(false);
 
     expectExit(await restore("--path", "node1:/"), 0);
@@ -61,7 +62,8 @@ describe("a restore of selected files to three kubespray-style members", functio
   });
 
   it("writes a single file that is named through a link, and no other", async () => {
-    for (const host of lab.hosts.slice(0, 2)) await host.run("rm /etc/kubernetes/ssl/sa.*");
+    await lab.hosts[0].run("rm /etc/kubernetes/ssl/sa.key");
+    await lab.hosts[1].run("rm /etc/kubernetes/ssl/sa.*");
     expectExit(await restore("--path", "node2:/etc/kubernetes/pki/sa.key"), 0);
     expect(await lab.hosts[1].run("ls /etc/kubernetes/ssl")).to.equal("sa.key\n");
     expect(await exists(0, "/etc/kubernetes/ssl/sa.key")).to.equal(false);
