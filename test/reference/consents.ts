@@ -32,7 +32,7 @@ If a risk's own facts can be the same in the next outage, its ID also covers som
 |---|---|
 | day | at the end of the next day, in UTC |
 | machines | when a node boots, fails or returns, or the cluster is restored; on BOSH, when a task has repaired an instance |
-| data | when etcd elects a leader; without a leader, when the newest revision on the nodes changes |
+| data | when etcd elects a leader; without a leader, when the newest revision or raft index on the nodes changes |
 
 A run's own steps do not end its consents. The IDs of a restore stay valid until it has finished, also if it is killed and run again.
 

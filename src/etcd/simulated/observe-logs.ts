@@ -4,13 +4,13 @@ import type { EtcdObservation } from "../observation";
 import { type EtcdWorld, type EtcdWorldNode, type MemberData, memberData, worldNodes } from "../world/etcd-world";
 import { isUp } from "../world/raft";
 
-/** Returns the raft index. A membership change adds a raft entry but no revision, so a member that missed one has a lower index. */
+/** Returns the raft index. An election and a membership change each add an entry but no revision, so a member that missed one has a lower index. */
 export function raftIndexOf(world: EtcdWorld, data: MemberData): number {
   const current = world.groups[data.group]?.members ?? [];
   const isCurrent =
     data.listed.length === current.length &&
     data.listed.every((own) => current.some(({ id, isLearner }) => id === own.id && isLearner === own.isLearner));
-  return data.revision + (isCurrent ? 5 : 4);
+  return data.revision + data.term + (isCurrent ? 2 : 1);
 }
 
 export function loggedMembersOf(

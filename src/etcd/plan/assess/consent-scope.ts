@@ -38,7 +38,9 @@ function dataMark(views: readonly ObservedView[]): readonly string[] {
     const statuses = holders.flatMap(({ status }) => answered(status) ?? []);
     const terms = statuses.filter(({ leaderId }) => leaderId !== undefined).map(({ raftTerm }) => raftTerm);
     const revisions = holders.map((etcd) => revisionHeldBy(etcd) ?? 0);
-    const progress = terms.length > 0 ? `term ${Math.max(...terms)}` : `revision ${Math.max(...revisions)}`;
+    // Each election commits an entry, so the index tells two outages apart even if no client has written in between.
+    const index = Math.max(0, ...statuses.map(({ raftIndex }) => raftIndex));
+    const progress = terms.length > 0 ? `term ${Math.max(...terms)}` : `revision ${Math.max(...revisions)} ${index}`;
     // A cluster that is built again at the same addresses gets the same ID.
     const createdAt = Math.min(...holders.map(({ data }) => data.createdAtSeconds ?? Infinity));
     return `${clusterId} ${createdAt} ${progress}`;
