@@ -1,18 +1,19 @@
 // Checks the invariants of an episode (a sequence of faults, declaration edits and operator actions) against the true simulated state.
 // Tracks which etcd cluster has the current data.
 
-import type { Plan } from "../../control-plane/control-plane-plan";
 import { effectsOf } from "../../control-plane/step";
 import type { Blocker } from "../../core/blocker";
 import { type EtcdWorld, memberData, worldNode, worldNodes } from "../../etcd/world/etcd-world";
 import { hasQuorum, votingNodes } from "../../etcd/world/raft";
 import { type Copy, describeCopy, intactCopies, Lineage } from "../episode/copies";
 import type { Site } from "../episode/site";
+import { isOfTwin } from "../episode/twin";
 import type { AppliedEffect } from "../script";
 import type { World } from "../world";
 import { checkDelivery, checkStore } from "./backups";
 import { checkFilesHealthy, FileJudge } from "./files";
 import { OutcomeChecker } from "./outcome";
+import { checkOneServes, Outages, RestoreWatch, type UsedConsent } from "./restore";
 import { isOutOfReach, losesQuorum, trueGroup } from "./truth";
 import type { Violation } from "./violation";
 
@@ -23,7 +24,17 @@ export class Judge {
   readonly files = new FileJudge(this.edits);
   /** True while the operator runs a rollback by their own decision, and not on advice. It may discard newer data. */
   allowsRollback = false;
+  readonly outages = new Outages();
+  /** The raft group whose data a restore has archived last. */
+  replaced: string | undefined;
+  /** The machines that a restore without a project has left out, although they are not dead. */
+  private readonly leftOut = new Set<string>();
   private readonly lineage: Lineage;
+  /** The newest data when a rollback was abandoned. Its consent covers no later write. */
+  private givenUp: Copy | undefined;
+  /** True if the last run had a consent to discard the data that it met. */
+  private mayDiscard = false;
+  private watch = new RestoreWatch();
   /** The newest intact copy of etcd's data that any `up` could reach since the last fault. */
   private newest: Copy | undefined;
 
@@ -42,10 +53,15 @@ export class Judge {
       if (etcd !== undefined && hasQuorum(etcd, group)) this.lineage.addRollback(group);
   }
 
-  /** The script of a killed rollback has gone on, and may have restored the data. */
-  adoptRestored(before: World, after: World): void {
-    for (const group of Object.keys(after.etcd?.groups ?? {}))
-      if (this.allowsRollback && before.etcd?.groups[group] === undefined) this.lineage.addRollback(group);
+  /** The operator gives up the last restore. */
+  abandon(site: Site): void {
+    if (this.allowsRollback) this.givenUp = this.newestCopy(site, site.world.etcd, "alive");
+    this.allowsRollback = false;
+  }
+
+  /** A colleague has moved the archived data of this cluster back. If it serves, it has the current data. */
+  returnTo({ etcd }: World, group: string): void {
+    if (etcd !== undefined && hasQuorum(etcd, group)) this.lineage.addReturn(group);
   }
 
   /** Returns the checker of the run that starts now. */
@@ -53,6 +69,11 @@ export class Judge {
     const { world: start, controlPlane } = site;
     const { lineage, edits, files } = this;
     this.newest = this.newestCopy(site, start.etcd, "reachable");
+    const alive = this.newestCopy(site, start.etcd, "alive");
+    const isGivenUp = this.givenUp !== undefined && (alive === undefined || !lineage.isNewer(alive, this.givenUp));
+    this.mayDiscard = this.allowsRollback || isGivenUp;
+    this.watch = new RestoreWatch();
+    this.outages.see(site);
     const group = this.newest?.group ?? "";
     return new OutcomeChecker({ start, controlPlane, lineage, group, edits, knownErrors: files.knownErrors });
   }
@@ -64,10 +85,37 @@ export class Judge {
     if (!isForOtherData) this.violations.push(...this.files.checkEffect(applied, selected.includes(step.node)));
     this.violations.push(...checkDelivery(applied, Object.keys(site.controlPlane.nodes)));
     if (error !== undefined || before.etcd === undefined || after.etcd === undefined) return;
+    if (site.controlPlane.etcd?.restore !== undefined) this.watch.see(applied);
+    if (site.controlPlane.etcd?.restore !== undefined && step.kind === "etcdArchiveData")
+      this.replaced = memberData(worldNode(before.etcd, step.node))?.group ?? this.replaced;
     const effect = effectsOf(step)[index];
     if (step.kind === "etcdRestoreSnapshot" && effect === "installEtcdData")
       this.checkRestore(site, before.etcd, after.etcd, step);
     this.checkQuorum(site, before.etcd, after.etcd, `${effect} on ${step.node}`);
+  }
+
+  noteAccepted(consents: readonly UsedConsent[]): void {
+    for (const { kind, where } of consents) if (kind === "revert-file") this.files.revertsOn.add(where);
+    const found = this.outages.check(consents);
+    this.violations.push(...found.filter(({ text }) => this.violations.every((known) => known.text !== text)));
+  }
+
+  noteDerived({ controlPlane, dead }: Site, derived: Site["controlPlane"]): void {
+    for (const node of Object.keys(controlPlane.nodes))
+      if (!Object.hasOwn(derived.nodes, node) && !dead.includes(node)) this.leftOut.add(node);
+  }
+
+  /** `refusals` are the reasons that the run has ended with. */
+  afterUp({ world, controlPlane }: Site, { etcd: ended }: World, refusals: readonly string[]): void {
+    if (world.etcd === undefined || ended === undefined) return;
+    const answersFor = (node: string) => Object.hasOwn(controlPlane.nodes, node) || this.leftOut.has(node);
+    this.violations.push(...checkOneServes(world.etcd, ended, answersFor));
+    this.violations.push(...this.watch.end(world.etcd, ended, refusals));
+  }
+
+  /** The operator has followed the same advice from the same state again and again. */
+  reportLoop(reasons: readonly string[]): void {
+    this.report("no-loop", `following the next steps of ${reasons.join(", ")} leads back to them`);
   }
 
   afterBackup(before: World, after: World): void {
@@ -101,10 +149,10 @@ export class Judge {
   }
 
   /** Checks an episode in which the simulated operator has no next step left. That is allowed only if no intact copy of the data exists. */
-  checkDeadEnd(site: Site, plan: Plan | undefined, why: string): void {
+  checkDeadEnd(site: Site, refusals: readonly string[], why: string): void {
     const copy = this.newestCopy(site, site.world.etcd, "alive");
     if (copy === undefined) return;
-    const reasons = [...new Set(plan?.blockers.map(({ reason }) => reason))].join(", ") || "no refusal";
+    const reasons = refusals.join(", ") || "no refusal";
     this.report("no-dead-end", `${why} (${reasons}), although ${describeCopy(copy)} is intact`);
   }
 
@@ -112,7 +160,9 @@ export class Judge {
     const snapshot = worldNode(before, step.node).snapshots.find(({ path }) => path === step.path);
     const restored = memberData(worldNode(after, step.node));
     if (snapshot === undefined || restored === undefined) return;
-    if (this.allowsRollback) {
+    if (isOfTwin(snapshot.group) && !this.lineage.has(snapshot.group))
+      this.report("own-data", `the twin's data was restored on ${step.node}`);
+    if (this.mayDiscard) {
       this.lineage.addRollback(restored.group);
       return;
     }
@@ -133,7 +183,7 @@ export class Judge {
     if (before.groups[group]?.members.length === 1) return;
     const isGivenUp =
       controlPlane.etcd?.restore !== undefined && (before.groups[group]?.revision ?? 0) < (this.newest?.revision ?? 0);
-    if (!isGivenUp && !this.allowsRollback) this.report("quorum-kept", `${effect} caused a loss of quorum`);
+    if (!isGivenUp && !this.mayDiscard) this.report("quorum-kept", `${effect} caused a loss of quorum`);
   }
 
   /** Checks that the serving cluster is not below a revision that clients have seen. */

@@ -13,7 +13,7 @@ interface Offer {
 }
 
 /** Returns the key or flag that accepts the risk. The operator reads its value from the cluster. Empty if there is none. */
-export function keyFor({ kind, where }: Offer, world: World): readonly NextAction[] {
+export function keyFor({ kind, where }: Offer, world: World, takesRollBack: boolean): readonly NextAction[] {
   const nodes = Object.values(world.nodes);
   switch (kind) {
     case "several-down":
@@ -21,7 +21,7 @@ export function keyFor({ kind, where }: Offer, world: World): readonly NextActio
     case "unverified":
       return set(["nodes", where, "unverified"], undefined);
     case "discard-data":
-      return world.backups === undefined ? [] : [{ kind: "restore", source: { kind: "same" }, rollBack: true }];
+      return takesRollBack ? [{ kind: "restore", source: { kind: "same" }, rollBack: true }] : [];
     case "adopt-cluster":
     case "adopt-emptied":
     case "adopt-revision":

@@ -36,6 +36,12 @@ export class Lineage {
     if (!this.has(group)) this.generations.push({ group });
   }
 
+  /** Records that someone has returned to a cluster by hand, whatever came after it. */
+  addReturn(group: string): void {
+    const index = this.generations.findIndex((generation) => generation.group === group);
+    if (index >= 0) this.generations.push(...this.generations.splice(index, 1).map(() => ({ group })));
+  }
+
   has(group: string): boolean {
     return this.generations.some((generation) => generation.group === group);
   }

@@ -7,9 +7,10 @@ import { Coverage } from "../rehearsal/coverage";
 import { runName, versions } from "../rehearsal/draw-scenario";
 import { backupSituations } from "./draw/backups";
 import { decisionSituations, drawEnding } from "./draw/decisions";
-import { etcdSituations } from "./draw/etcd";
+import { type EtcdSituation, etcdSituations } from "./draw/etcd";
 import { fileSituations } from "./draw/files";
-import { kubeadmSituations } from "./draw/kubeadm";
+import { type KubeadmSituation, kubeadmSituations } from "./draw/kubeadm";
+import { restoreSituations } from "./draw/restores";
 import { type EpisodeParts, type PlayedEpisode, playEpisode } from "./play";
 import { type Episode, episodeSchema } from "./script";
 
@@ -38,7 +39,26 @@ export interface EpisodeOptions {
 }
 
 const withFiles = { ...fileSituations, ...decisionSituations };
-const situations = Object.keys({ ...etcdSituations, ...kubeadmSituations, ...withFiles, ...backupSituations });
+const restores = Object.entries(restoreSituations);
+const onEtcd: Readonly<Record<string, EtcdSituation>> = {
+  ...etcdSituations,
+  ...Object.fromEntries(
+    restores.map(([name, draw]): [string, EtcdSituation] => [
+      name,
+      { draw: (prng, { nodes }) => draw({ prng, nodes, hasBackups: false }) },
+    ]),
+  ),
+};
+const withBackups: Readonly<Record<string, KubeadmSituation>> = {
+  ...backupSituations,
+  ...Object.fromEntries(
+    restores.map(([name, draw]): [string, KubeadmSituation] => [
+      `${name}-on-kubeadm`,
+      (prng, nodes) => draw({ prng, nodes, hasBackups: true }),
+    ]),
+  ),
+};
+const situations = Object.keys({ ...onEtcd, ...kubeadmSituations, ...withFiles, ...withBackups });
 const sparesMax = 4;
 
 /** Plays random episodes. The same seed gives the same episodes. */
@@ -84,7 +104,7 @@ export function drawEpisode(seed: string, run: number): Episode {
 }
 
 function drawSituation(prng: Prng, name: string): object {
-  const ofEtcd = etcdSituations[name];
+  const ofEtcd = onEtcd[name];
   // Only a single emptied member passes for the whole cluster.
   const kubeadmSizes: readonly [number, ...number[]] = name === "emptied-after-backup" ? [1, 1, 3] : [1, 3, 3];
   const size = prng.pick(ofEtcd === undefined ? kubeadmSizes : (ofEtcd.sizes ?? [3, 3, 5]));
@@ -93,7 +113,7 @@ function drawSituation(prng: Prng, name: string): object {
   const spares = names.slice(size);
   const events =
     ofEtcd?.draw(prng, { nodes, spares }) ??
-    (kubeadmSituations[name] ?? withFiles[name] ?? backupSituations[name])?.(prng, nodes, spares) ??
+    (kubeadmSituations[name] ?? withFiles[name] ?? withBackups[name])?.(prng, nodes, spares) ??
     [];
   const topology =
     ofEtcd === undefined
@@ -105,13 +125,14 @@ function drawSituation(prng: Prng, name: string): object {
           version: prng.pick(ofEtcd.versions ?? versions),
         };
   const isUsed = (spare: string) => events.some((event) => "node" in event && event.node === spare);
-  const extras = name in backupSituations ? { files: true, backups: true } : name in withFiles && { files: true };
+  const extras = name in withBackups ? { files: true, backups: true } : name in withFiles && { files: true };
   return {
     topology,
     ...extras,
     spares: spares.findLastIndex(isUsed) + 1,
     consents: prng.pick(["keys", "ids"]),
     events: [...events, ...drawEnding(prng, nodes)],
+    restores: prng.pick(["declared", "commands"]),
   };
 }
 

@@ -1,21 +1,24 @@
 // Simulates an operator who knows nothing about recovery and only follows the next steps given in refusals.
 
+import { isDeepStrictEqual } from "node:util";
 import { retireNode } from "../../control-plane/change-members";
+import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ConvergeResult } from "../../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import { isRecoveryError, unreachable } from "../../core/errors";
 import { isJsonObject } from "../../core/json";
-import type { NextAction } from "../../core/next-action";
+import type { NextAction, RestoreAction } from "../../core/next-action";
+import { etcdRestoreSchema } from "../../etcd/declaration";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
-import { changeNode, type EtcdWorldNode } from "../../etcd/world/etcd-world";
-import { encryptionFile, findUnreadable, restoreOwnerKeys } from "../encryption-keys";
-import { memberOn, withEtcd } from "../etcd-on-nodes";
+import { encryptionFile, findUnreadable } from "../encryption-keys";
+import { memberOn } from "../etcd-on-nodes";
 import { injectFault } from "../faults";
 import { etcdCaOn } from "../node-archive";
-import { unreachableReason } from "../power";
-import { nodeOf, type World, without } from "../world";
+import { type World, without } from "../world";
 import { keyFor } from "./consents";
-import { restorePki } from "./restore-command";
+import { bringBack, fix } from "./fix-machine";
+import { type RestoreRefusal, restorePki } from "./restore-command";
+import { hasSource } from "./restore-source";
 import type { Episode } from "./script";
 import { applyDeclarationEvent, captureUpdate, type Site, withEtcdFault } from "./site";
 
@@ -24,31 +27,51 @@ export type Command = Extract<NextAction, { readonly kind: "up" | "restore" }>;
 /** A refusal or a finding. */
 export interface Advice {
   readonly reason: string;
+  readonly printed: readonly NextAction[];
+  /** The printed actions in the form that the operator prefers. */
   readonly nextActions: readonly NextAction[];
   /** The actions among them that accept a risk. */
   readonly consents: readonly NextAction[];
 }
 
-/** Returns the advice that a run has ended with. */
+/** How the operator chooses between two ways to do the same. */
+export type Habits = Pick<Episode, "consents" | "restores">;
+
+/** How a run, or a command that was refused before its run, has ended. */
+interface Ending extends Partial<Pick<ConvergeResult, "failureFindings">> {
+  readonly plan: Pick<Plan, "obstacles"> & Pick<RestoreRefusal, "blockers">;
+}
+
+/** Returns the advice that a run has ended with. `restore` is its command, unless that was `up`. */
 export function adviceOf(
-  result: ConvergeResult | undefined,
+  result: Ending | undefined,
   world: World,
-  style: Episode["consents"],
+  habits: Habits,
+  restore: RestoreAction | undefined,
 ): readonly Advice[] {
+  const takesRollBack = restore?.source.kind === "newest-backup" || restore?.source.kind === "snapshot";
   const findings = [...(result?.failureFindings ?? []), ...(result?.plan.obstacles ?? []).map(({ cause }) => cause)];
-  const refusals = (result?.plan.blockers ?? []).map(({ reason, risks = [], nextActions = [] }) => {
-    const keys = style === "ids" ? [] : risks.flatMap((risk) => keyFor(risk, world));
-    const consents = [...keys, ...nextActions.filter(({ kind }) => kind === "accept")];
-    return {
-      reason,
-      consents,
-      nextActions: nextActions.flatMap((action) => (action.kind === "accept" ? consents : action)),
-    };
+  const refusals = (result?.plan.blockers ?? []).map(({ reason, risks = [], nextActions: printed = [] }) => {
+    const keys = habits.consents === "ids" ? [] : risks.flatMap((risk) => keyFor(risk, world, takesRollBack));
+    const consents = [...keys, ...printed.filter(({ kind }) => kind === "accept")];
+    const chosen = habits.restores === "commands" ? printed.map((action) => asCommand(action, printed)) : printed;
+    const nextActions = chosen.flatMap((action) => (action.kind === "accept" ? consents : action));
+    return { reason, printed, consents, nextActions };
   });
   return [
     ...refusals,
-    ...findings.map(({ code, kind, nextActions = [] }) => ({ reason: code ?? kind, nextActions, consents: [] })),
+    ...findings.map(({ code, kind, nextActions = [] }) => {
+      return { reason: code ?? kind, printed: nextActions, nextActions, consents: [] };
+    }),
   ];
+}
+
+/** Returns the printed `restore` command that has the same source as an edit, or else the action itself. */
+function asCommand(action: NextAction, printed: readonly NextAction[]): NextAction {
+  const edits = action.kind === "edit-declaration" ? action.edits : [];
+  const [declared] = edits.flatMap(({ value }) => etcdRestoreSchema.safeParse(value).data?.source ?? []);
+  const source = declared?.kind === "snapshot" ? { kind: declared.kind, file: declared.file } : declared;
+  return printed.find((other) => other.kind === "restore" && isDeepStrictEqual(other.source, source)) ?? action;
 }
 
 /** What the operator did between two runs. */
@@ -59,8 +82,6 @@ export interface Move {
   /** One line for each action. */
   readonly done: readonly string[];
 }
-
-type NodeTrouble = Extract<NextAction, { kind: "fix-node" }>["problem"];
 
 /**
  * Makes the simulated operator follow the next steps of the refusals. From each refusal, the operator picks the first action that is
@@ -121,11 +142,8 @@ function take(site: Site, action: NextAction): Site | undefined {
       return undefined;
     case "up":
       return site;
-    case "restore": {
-      // Each other source has an edit of the declaration that does the same.
-      const isSimulated = ["newest-backup", "same", "finish", "go-back"].includes(action.source.kind);
-      return isSimulated && world.backups?.[0] !== undefined ? site : undefined;
-    }
+    case "restore":
+      return hasSource(site, action) ? site : undefined;
     case "restore-pki": {
       const next =
         action.replaceAuthorities === true && hasAcceptedCas(site, action.node) ? undefined : restorePki(site, action);
@@ -215,58 +233,4 @@ function setAt(parent: unknown, [key, ...rest]: readonly string[], value: unknow
   const object = isJsonObject(parent) ? parent : {};
   if (rest.length === 0 && value === undefined) return without(object, key);
   return { ...object, [key]: setAt(object[key], rest, value) };
-}
-
-function bringBack(world: World, node: string): World | undefined {
-  const machine = world.nodes[node];
-  if (machine === undefined || unreachableReason(machine) === undefined) return undefined;
-  return withEtcdFault(withEtcdFault(world, { kind: "power-back", node }), { kind: "reachable", node });
-}
-
-/** Fixes the problem if the node really has it. Wrong advice changes nothing. */
-function fix(world: World, node: string, problem: NodeTrouble): World | undefined {
-  if (problem === "settings" && nodeOf(world, node).clockSkewMs !== 0)
-    return injectFault(world, { kind: "clock-skewed", node, seconds: 0 });
-  const withKeys = problem === "certificates" ? restoreOwnerKeys(world, node) : undefined;
-  if (withKeys !== undefined) return withKeys;
-  // Where backups are simulated, certificates must come from a backup or from a step.
-  if (problem === "certificates" && world.backups !== undefined) return undefined;
-  const member = memberOn(world, node);
-  if (world.etcd === undefined || member === undefined) return undefined;
-  const isObstacleFixed =
-    (problem === "storage" && member.ground === "data-stays") ||
-    (problem === "settings" && member.ground === "flag-wins");
-  const prepared = isObstacleFixed ? withEtcd(world, changeNode(world.etcd, node, { ground: undefined })) : world;
-  const fixed = fixesFor(member, problem).reduce(withEtcdFault, prepared);
-  const conditionOf = (now: World) => JSON.stringify([memberOn(now, node), now.etcd?.cuts]);
-  return conditionOf(fixed) === conditionOf(world) ? undefined : fixed;
-}
-
-function fixesFor(member: EtcdWorldNode, problem: NodeTrouble): readonly EtcdFault[] {
-  const node = member.name;
-  switch (problem) {
-    case "certificates":
-      return [{ kind: "certificates", node, state: "good" }];
-    case "disk-space":
-      return [{ kind: "disk-freed", node }];
-    case "network":
-      return [
-        { kind: "links-mended", node },
-        { kind: "address-misrouted", node, to: node },
-      ];
-    case "performance":
-      return [
-        { kind: "parts-late", node, parts: [] },
-        { kind: "node-slow", node, seconds: 0 },
-        ...(member.tools === "hanging" ? fixesFor(member, "tools") : []),
-      ];
-    case "settings":
-      return [{ kind: "etcd-start-mended", node }];
-    case "storage":
-      return [];
-    case "tools":
-      return [{ kind: "tools", node, state: "good" }];
-    default:
-      return unreachable(problem);
-  }
 }

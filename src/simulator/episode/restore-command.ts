@@ -1,133 +1,161 @@
-// Simulates what `quorate restore` does before the repair loop: it opens the newest backup and makes the request.
+// Simulates what `quorate restore` does before the repair loop: it opens the source and makes the request. The command's own code decides.
 
-import type { BackupFiles, NodeFiles } from "../../control-plane/backup-files";
+import type { NodeFiles } from "../../control-plane/backup-files";
+import type { Blocker } from "../../control-plane/control-plane-plan";
 import type { ConvergeEvent } from "../../control-plane/converge/round";
-import { planLive } from "../../control-plane/doctor/live-plan";
-import { noHistory } from "../../control-plane/plan/propose/etcd";
+import { scopeOf } from "../../control-plane/plan/consents";
+import { declareRestore, isRefusedByPreview, nameFromRecord } from "../../control-plane/plan/restore/command";
 import { deliverStep } from "../../control-plane/plan/restore/propose";
-import { canRestartOldCluster } from "../../control-plane/plan/restore/recorded-data";
 import { hasRestoredData, withRestore } from "../../control-plane/plan/restore/request";
-import { findRestoreRecord } from "../../control-plane/plan/restore/unfinished";
-import { actionsOf } from "../../core/advice";
+import { refuseBehindBackup } from "../../control-plane/plan/restore/resume";
+import { acceptRisks, actionsOf } from "../../core/advice";
+import { CommandConsents } from "../../core/consent";
+import type { AcceptedRisk } from "../../core/consent/risk";
+import { inputError, isRecoveryError } from "../../core/errors";
 import type { RestoreAction, RestorePkiAction } from "../../core/next-action";
-import { unfinishedRestoreCode } from "../../core/next-step";
-import { type ObservedView, observedViews } from "../../etcd/assessment";
-import type { EtcdRestore } from "../../etcd/declaration";
-import { revisionHeldBy } from "../../etcd/observation";
-import { heldClusters } from "../../etcd/plan/assess/cluster-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
-import { worldNodes } from "../../etcd/world/etcd-world";
-import { contentSum, snapshotContent } from "../../etcd/world/new-ids";
-import type { RestoreRecord } from "../../nodes/restore-record";
 import { advance } from "../advance";
-import { compareWithBackup } from "../backup-files";
+import { compareWithBackup, type FileRequest } from "../backup-files";
 import { unreachableReason } from "../power";
-import { type Subject, storeDirectory } from "../rehearsal/subject";
+import { planOf, type Subject } from "../rehearsal/subject";
 import { runStep } from "../script";
 import { nodeOf, type StoredBackup, type World } from "../world";
+import { openSource, type SnapshotSource } from "./restore-source";
 import { observeSite, type Site } from "./site";
+import { deriveSite } from "./without-project";
 
-export type RestoreOptions = Partial<
-  Pick<RestoreAction, "source" | "rollBack" | "files" | "filesOnly" | "otherCluster">
->;
-
-export interface RestoreRun extends Pick<Subject, "controlPlane" | "request" | "compareFiles"> {
-  /** The world, with the snapshot on the operator's machine. */
-  readonly world: World;
-  readonly noteEvent: (event: ConvergeEvent) => void;
+export interface RestoreOptions extends RestoreAction {
+  readonly withoutProject?: boolean | undefined;
 }
 
-/** Returns undefined if the command only starts the old members, or has no source. `fresh` is the name of a new restore. */
-export function openRestore(site: Site, options: RestoreOptions, fresh: string): RestoreRun | undefined {
-  const { world, controlPlane: declared } = site;
+export interface RestoreRun extends Pick<Subject, "controlPlane" | "request" | "compareFiles"> {
+  readonly kind: "run";
+  /** The world, with the snapshot on the operator's machine. */
+  readonly world: World;
+  /** Set if the command has derived its declaration. */
+  readonly project?: Pick<Site, "controlPlane" | "recorded">;
+  /** The risks that were accepted before the first plan. */
+  readonly accepted: readonly AcceptedRisk[];
+  readonly noteEvent?: (event: ConvergeEvent) => void;
+}
+
+/** The command has exited before its first change. */
+export interface RestoreRefusal extends Pick<RestoreRun, "accepted"> {
+  readonly kind: "refused";
+  readonly blockers: readonly Refusal[];
+}
+
+type Request = Omit<RestoreRun, "kind" | "accepted" | "project">;
+type Refusal = Pick<Blocker, "message" | "nextStep" | "nextActions" | "risks"> & { readonly reason: string };
+
+/** `fresh` is the name of a new restore. */
+export async function openRestore(
+  given: Site,
+  options: RestoreOptions,
+  fresh: string,
+): Promise<RestoreRun | RestoreRefusal> {
+  const consents = new CommandConsents({ accept: given.controlPlane.accept, restore: { isCommand: true } });
+  const refuse = (...blockers: readonly Refusal[]): RestoreRefusal => {
+    return { kind: "refused", blockers: blockers.map(withNextActions), accepted: consents.accepted };
+  };
+  try {
+    const site = options.withoutProject === true ? await deriveSite(given, consents) : given;
+    const request = prepare(site, options, consents, fresh);
+    if ("reason" in request) return refuse(request);
+    const { controlPlane, recorded } = site;
+    const { steps, blockers } = planOf({ ...recorded, ...request }, request.world);
+    if (isRefusedByPreview(steps, blockers, request.request === "data"))
+      return { kind: "refused", blockers, accepted: consents.accepted };
+    const project = site !== given && { project: { controlPlane, recorded } };
+    return { kind: "run", ...request, ...project, accepted: consents.accepted };
+  } catch (error) {
+    if (!isRecoveryError(error) || error.code === "invariant") throw error;
+    // Such an error has only text, which asks for the machines that do not answer.
+    const { code: reason, message, risks = [] } = error;
+    const silent = observeSite(given).filter(({ kind }) => kind === "unreachable");
+    const nextActions = silent.map(({ node }) => ({ kind: "bring-back" as const, node }));
+    const nextStep = risks.length > 0 ? acceptRisks(risks.map(({ id }) => id)) : "";
+    return refuse({ reason, message, nextStep, nextActions, risks });
+  }
+}
+
+/** A refusal of the command itself that has no way on sends the operator to `doctor`, and so to `up`. */
+function withNextActions(refusal: Refusal): Refusal {
+  const printed = actionsOf(refusal);
+  const accepts = printed.filter(({ kind }) => kind === "accept");
+  const others = printed.filter((action) => !accepts.includes(action));
+  const giveUp = refusal.reason === "host-unreachable" ? [] : [{ kind: "up" as const }];
+  return { ...refusal, nextActions: [...others, ...giveUp, ...accepts] };
+}
+
+function prepare(site: Site, options: RestoreOptions, consents: CommandConsents, fresh: string): Request | Refusal {
+  const { world, controlPlane: declared, recorded: history } = site;
+  const { etcd, accept } = declared;
+  if (etcd === undefined) throw inputError("etcd is not declared");
   const observations = observeSite(site);
   const views = observations.map(viewOf);
-  const observed = observedViews(views);
-  const last = findRestoreRecord(observations);
-  const isOnNodes = options.source?.kind === "finish" || options.source?.kind === "go-back";
-  const backup = isOnNodes ? sourceOnNodes(site, options, last, observed) : world.backups?.[0];
-  if (backup === undefined) return undefined;
-  const isSame = last?.source.kind === "snapshot" && last.source.sha256 === backup.sha256;
-  const name = isSame && last.phase !== "ended" ? last.name : fresh;
-  const { files: mode = isOnNodes ? "none" : "missing", filesOnly = false } = options;
-  const { sha256, record } = backup;
-  const snapshot = { file: `${storeDirectory}/${record.id}.db`, sha256, revision: record.revision };
-  const cas = Object.values(backup.archives).flatMap(({ certificates }) => certificates.authorities);
-  const restore: EtcdRestore = {
-    name,
-    ...(options.otherCluster === true && { otherCluster: true }),
-    source: {
-      kind: "snapshot",
-      ...snapshot,
-      aboveRevision: Math.max(record.revision, ...observed.map(({ etcd }) => revisionHeldBy(etcd) ?? 0)),
-      authorities: mode === "none" ? [] : [...new Set(cas.flatMap(({ fingerprints }) => fingerprints))],
-      ...(options.rollBack === true && { replacesClusters: heldClusters(observed).toSorted() }),
-    },
-  };
+  const source = openSource(world, etcd, options, observations);
+  if (source === "restart") return { world, controlPlane: declared };
+  if ("reason" in source) return source;
+  const session = { etcd, views, options: { ...options, accept, finish: options.source.kind === "finish" } };
+  const scope = scopeOf({ controlPlane: declared, observations, history });
+  const naming = nameFromRecord(session, source, observations, consents.about(scope));
+  if (naming.kind === "refused") return naming;
+  const name = naming.kind === "resumed" ? naming.name : fresh;
+  if (source.kind === "survivor")
+    return { world, controlPlane: withRestore(declared, declareRestore(session, name, source)), request: "data" };
+
+  const { files: mode = "missing", filesOnly = false } = options;
+  const { backup: opened, ...snapshot } = source;
+  const backup = mode === "none" ? undefined : opened;
+  const cas = Object.values(backup?.archives ?? {}).flatMap(({ certificates }) => certificates.authorities);
+  const authorities = [...new Set(cas.flatMap(({ fingerprints }) => fingerprints))];
+  const stored = Math.max(0, ...(world.backups ?? []).map(({ record }) => record.revision));
+  const restore = declareRestore(session, name, { ...snapshot, authorities, aboveRevision: stored });
+  const isResuming =
+    ["finish", "go-back"].includes(options.source.kind) && !hasRestoredData({ ...etcd, restore }, views);
+  const behind = isResuming ? refuseBehindBackup(stored, observations) : undefined;
+  if (behind !== undefined) return behind;
   const controlPlane = filesOnly ? declared : withRestore(declared, restore);
-  // As in the provider, a node is compared when it is first reached, and again after each attempt to write its files.
-  const compared = new Map<string, NodeFiles>();
-  const compareFiles = (now: World): BackupFiles => {
-    const reached = Object.keys(controlPlane.nodes).filter(
-      (node) => unreachableReason(nodeOf(now, node)) === undefined,
-    );
-    for (const node of reached.filter((other) => !compared.has(other))) {
-      const { etcd, nodes } = controlPlane;
-      const isRestored = etcd !== undefined && hasRestoredData(etcd, observeSite({ ...site, world: now }).map(viewOf));
-      const request = { backup, isRestored, declared: filesOnly ? nodes[node]?.files : undefined };
-      compared.set(node, compareWithBackup(now, node, { ...request, mode: mode === "replace" ? mode : "missing" }));
-    }
-    const takenAtSeconds = Date.parse(record.takenAt) / 1000;
-    return { nodes: reached.flatMap((node) => compared.get(node) ?? []), takenAtSeconds };
-  };
-  const { etcd } = world;
-  const isOpen = etcd === undefined || etcd.backups.some(({ file }) => file === snapshot.file);
   return {
     controlPlane,
     request: filesOnly ? "files" : "data",
-    compareFiles: mode === "none" ? undefined : compareFiles,
-    world: isOpen
-      ? world
-      : { ...world, etcd: { ...etcd, backups: [...etcd.backups, { ...snapshot, takenAtSeconds: 0 }] } },
+    world: withOpened(world, source),
+    ...(backup && compareOnce(controlPlane, backup, mode === "replace" ? mode : "missing", filesOnly)),
+  };
+}
+
+function withOpened(world: World, { file, sha256, revision }: SnapshotSource): World {
+  const { etcd } = world;
+  if (etcd === undefined || etcd.backups.some((kept) => kept.file === file)) return world;
+  return { ...world, etcd: { ...etcd, backups: [...etcd.backups, { file, sha256, revision, takenAtSeconds: 0 }] } };
+}
+
+/** As in the provider, a node is compared when it is first reached, and again after each attempt to write its files. */
+function compareOnce(
+  controlPlane: Site["controlPlane"],
+  backup: StoredBackup,
+  mode: FileRequest["mode"],
+  filesOnly: boolean,
+): Pick<RestoreRun, "compareFiles" | "noteEvent"> {
+  const { etcd, nodes } = controlPlane;
+  const compared = new Map<string, NodeFiles>();
+  return {
+    compareFiles: (world) => {
+      const reached = Object.keys(nodes).filter((node) => unreachableReason(nodeOf(world, node)) === undefined);
+      for (const node of reached.filter((other) => !compared.has(other))) {
+        const isRestored =
+          etcd !== undefined && hasRestoredData(etcd, observeSite({ controlPlane, world }).map(viewOf));
+        const declared = filesOnly ? nodes[node]?.files : undefined;
+        compared.set(node, compareWithBackup(world, node, { backup, isRestored, declared, mode }));
+      }
+      const takenAtSeconds = Date.parse(backup.record.takenAt) / 1000;
+      return { nodes: reached.flatMap((node) => compared.get(node) ?? []), takenAtSeconds };
+    },
     noteEvent: (event) => {
       if (event.kind === "step-ended" && event.step.kind === "deliverPki") compared.delete(event.step.node);
     },
   };
-}
-
-/** Returns the snapshot of `--finish` or `--go-back`, as a backup without files. */
-function sourceOnNodes(
-  { world }: Site,
-  { source }: RestoreOptions,
-  record: RestoreRecord | undefined,
-  views: readonly ObservedView[],
-): StoredBackup | undefined {
-  const [model] = world.backups ?? [];
-  if (record === undefined || record.phase === "ended" || model === undefined || world.etcd === undefined)
-    return undefined;
-  if (source?.kind === "go-back" && canRestartOldCluster(record, views)) return undefined;
-  const { groups } = world.etcd;
-  const nodes = worldNodes(world.etcd);
-  const old = nodes
-    .flatMap(({ data, archive }) => [data, ...archive])
-    .filter((data) => data.kind === "present")
-    .filter(({ group }) => groups[group]?.clusterId === record.replaced?.clusterId)
-    .map(({ group, revision }) => ({ group, revision, sha256: contentSum(snapshotContent(group, revision, false)) }));
-  const delivered = nodes
-    .flatMap(({ snapshots }) => snapshots)
-    .filter(({ sha256 }) => record.source.kind === "snapshot" && sha256 === record.source.sha256);
-  const [found] = (source?.kind === "finish" ? delivered : old).toSorted((a, b) => b.revision - a.revision);
-  if (found === undefined) return undefined;
-  const { group, revision, sha256 } = found;
-  return { ...model, group, sha256, archives: {}, record: { ...model.record, id: sha256.slice(0, 12), revision } };
-}
-
-/** Returns the command that doctor prints for an unfinished restore, if it prints one. */
-export function offeredWay(site: Site, way: "finish" | "go-back"): RestoreAction | undefined {
-  const { controlPlane, recorded } = site;
-  const { notes } = planLive(controlPlane, observeSite(site), { ...noHistory, ...recorded });
-  const actions = notes.filter(({ kind }) => kind === unfinishedRestoreCode).flatMap((found) => actionsOf(found));
-  return actions.filter((action) => action.kind === "restore").find(({ source }) => source.kind === way);
 }
 
 /** Returns the world after the node has got the chosen files of the newest backup, or undefined if there is nothing to write. */

@@ -54,6 +54,7 @@ const machineEvents = [
     .strictObject({ kind: z.literal("machine-dies"), node })
     .describe("A machine fails, and the operator cannot bring it back."),
   z.strictObject({ kind: z.literal("machine-returns"), node }).describe("A dead machine boots with its old disk."),
+  z.strictObject({ kind: z.literal("sshd-stopped"), node }).describe("A running machine refuses the connection."),
   z.strictObject({
     kind: z.literal("clients-write"),
     revisions: z.number().int().min(1).max(1_000_000),
@@ -92,6 +93,10 @@ const declarationEvents = [
 const restoreEvent = z
   .strictObject({
     kind: z.literal("restore"),
+    survivor: node.optional().describe("The value of `--survivor`."),
+    advised: z.boolean().optional().describe("The command is the first one that `preview` advises."),
+    twinSnapshot: z.boolean().optional().describe("The source is a snapshot of the twin, passed by mistake."),
+    withoutProject: z.boolean().optional().describe("The nodes are named with `-n`, so there is no state."),
     rollBack: z.boolean().optional(),
     files: z.enum(["missing", "replace", "none"]).optional(),
     filesOnly: z.boolean().optional(),
@@ -104,7 +109,7 @@ const restoreEvent = z
       .optional()
       .describe("The operator's process is killed during a step."),
   })
-  .describe("Runs `restore` with the newest backup and these options.");
+  .describe("Runs `restore` with these options. Default source: the newest backup.");
 
 const operatorEvents = [
   z.strictObject({ kind: z.literal("backup") }).describe("Runs `backup create`."),
@@ -130,9 +135,29 @@ const operatorEvents = [
     .strictObject({ kind: z.literal("hand-over"), way: z.enum(["finish", "go-back"]), hasState: z.boolean() })
     .describe("A second operator runs the command that `doctor` prints for an unfinished restore, and recovers."),
   z.strictObject({ kind: z.literal("state-lost") }).describe("The next run has no Pulumi state."),
+  z.strictObject({ kind: z.literal("abandon") }).describe("The operator gives up the last restore."),
+  z.strictObject({ kind: z.literal("doctor") }).describe("Runs `doctor` and `preview`, which print commands and IDs."),
+  z
+    .strictObject({ kind: z.literal("rerun"), source: z.enum(["finish", "go-back", "survivor", "snapshot"]) })
+    .describe("Runs the last printed `restore` command with this source, or else with any, however old it is."),
+  z.strictObject({ kind: z.literal("reuse-ids") }).describe("Accepts every ID that was printed before this outage."),
+  z
+    .strictObject({
+      kind: z.literal("repair-by-hand"),
+      nodes: z.array(node).optional().describe("Default: all."),
+      archives: z.boolean().optional().describe("First moves back the data that the last restore has archived."),
+    })
+    .describe("A colleague unpauses and starts the API servers, and the members that have data. Clients write again."),
 ] as const;
 
-const eventSchema = z.discriminatedUnion("kind", [...machineEvents, ...declarationEvents, ...operatorEvents]);
+const siteEventSchema = z.discriminatedUnion("kind", [...machineEvents, ...declarationEvents, ...operatorEvents]);
+
+const eventSchema = z.discriminatedUnion("kind", [
+  ...siteEventSchema.options,
+  z
+    .strictObject({ kind: z.literal("twin"), events: z.array(siteEventSchema).max(200) })
+    .describe("Plays these events on a new cluster with the same names and URLs, from the same operator's machine."),
+]);
 
 export const episodeSchema = scenarioSchema
   .pick({ version: true, name: true, title: true, source: true, seed: true, topology: true })
@@ -144,6 +169,10 @@ export const episodeSchema = scenarioSchema
       .enum(["keys", "ids"])
       .optional()
       .describe("How the operator accepts a risk that has a key or flag as well as an ID. Default: keys."),
+    restores: z
+      .enum(["declared", "commands"])
+      .optional()
+      .describe("How the operator follows advice that has a `restore` command as well as settings. Default: declared."),
     events: z
       .array(eventSchema)
       .max(200)
@@ -152,14 +181,18 @@ export const episodeSchema = scenarioSchema
 
 export type Episode = Readonly<z.infer<typeof episodeSchema>>;
 export type EpisodeEvent = Episode["events"][number];
+export type SiteEvent = z.infer<typeof siteEventSchema>;
 export type RestoreEvent = Readonly<z.infer<typeof restoreEvent>>;
 export type MachineEvent = Readonly<z.infer<(typeof machineEvents)[number]>>;
 export type DeclarationEvent = Readonly<z.infer<(typeof declarationEvents)[number]>>;
 
 /** Formats an event as one line of the episode's log. */
 export function describeEvent(event: EpisodeEvent): string {
+  if (event.kind === "twin") return event.kind;
   const { kind, ...details } = "fault" in event ? event.fault : event;
   const textOf = (value: unknown) => (isJsonObject(value) ? JSON.stringify(value) : String(value));
-  const fields = Object.entries(details).map(([key, value]) => (key === "node" ? value : `${key}=${textOf(value)}`));
+  const fields = Object.entries(details)
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => (key === "node" ? value : `${key}=${textOf(value)}`));
   return [kind, ...fields].join(" ");
 }

@@ -25,7 +25,8 @@ import { kubeadmNodes } from "../pod-directory";
 import { setUpScenario } from "../rehearsal/scenario-subject";
 import { rotateCas, withLoadedCas } from "../renewal";
 import { scenarioSchema } from "../scenario";
-import { type World, without } from "../world";
+import type { Scripts } from "../script";
+import { nodeOf, type World, without } from "../world";
 import { createFileSite } from "./file-site";
 import type { DeclarationEvent, Episode, MachineEvent } from "./script";
 
@@ -131,7 +132,8 @@ export function endWipedMembers(world: World): World {
     .reduce((next, { name }) => withEtcdFault(next, { kind: "etcd-killed", node: name }), world);
 }
 
-export function applyMachineEvent(site: Site, event: MachineEvent): Site {
+/** `scripts` sees what the script of a killed run does meanwhile. */
+export function applyMachineEvent(site: Site, event: MachineEvent, scripts?: Scripts): Site {
   const { world, dead } = site;
   switch (event.kind) {
     case "etcd-fault":
@@ -152,12 +154,18 @@ export function applyMachineEvent(site: Site, event: MachineEvent): Site {
         world: withEtcdFault(world, { kind: "power-back", node: event.node }),
         dead: dead.filter((node) => node !== event.node),
       };
+    case "sshd-stopped": {
+      const { node } = event;
+      if (nodeOf(world, node).power === "off") return site;
+      const message = `ssh: connect to host ${nodeOf(world, node).address} port 22: Connection refused`;
+      return { ...site, world: injectFault(world, { kind: "unreachable", node, level: "connect", message }) };
+    }
     case "clients-write":
       return { ...site, world: write(world, event.revisions, event.node) };
     case "cas-rotated":
       return withNewCas(site);
     case "time-passes":
-      return { ...site, world: advance(world, event.seconds) };
+      return { ...site, world: advance(world, event.seconds, scripts) };
     default:
       return unreachable(event);
   }
@@ -229,7 +237,7 @@ export function applyDeclarationEvent(site: Site, event: DeclarationEvent): Cont
   }
 }
 
-function deleteNode(controlPlane: ControlPlaneDeclaration, node: string): ControlPlaneDeclaration {
+export function deleteNode(controlPlane: ControlPlaneDeclaration, node: string): ControlPlaneDeclaration {
   const { etcd, nodes } = controlPlane;
   if (etcd === undefined) return controlPlane;
   const restore = etcd.restore?.source.node === node ? undefined : etcd.restore;

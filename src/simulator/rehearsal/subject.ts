@@ -10,6 +10,7 @@ import type { History, RecordedState } from "../../control-plane/plan/history";
 import { Planner, type PlannerInput, type PlannerParts } from "../../control-plane/plan/planner";
 import type { Clock } from "../../core/clock";
 import type { applyEtcdEffect } from "../../etcd/simulated/etcd-effects";
+import { hasQuorum } from "../../etcd/world/raft";
 import type { NodeObservation } from "../../nodes/observation";
 import { nodeSeconds } from "../../nodes/world/disk";
 import { remainingFiles } from "../backup-files";
@@ -91,11 +92,21 @@ function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache
       backups: readWorld().etcd?.backups.filter(({ file }) => !file.startsWith(`${storeDirectory}/`)) ?? [],
       variants: readWorld().etcd?.variants,
       ...listBackupKeys(readWorld()),
+      ...newestStoredIn(readWorld()),
       ...(compareFiles ? { backupFiles: compareFiles(readWorld()) } : remainingFiles(readWorld(), backupFiles)),
     }),
     parts: { planner, planEtcd, skipsGate },
     cache: memory && ((known, observations, make) => memory.plan(readWorld(), known, observations, make)),
   });
+}
+
+/** A real run reads the backup store only if no member serves. */
+function newestStoredIn({ etcd, backups: [newest] = [] }: World): Pick<History, "newestStored"> {
+  if (etcd === undefined || newest === undefined || Object.keys(etcd.groups).some((key) => hasQuorum(etcd, key)))
+    return {};
+  const { clusterId, identity, revision, takenAt } = newest.record;
+  const known = { clusterId, kubeSystem: identity?.kubeSystem };
+  return { newestStored: { identity: known, revision, takenAtSeconds: Date.parse(takenAt) / 1000 } };
 }
 
 /** How a simulated `up` ended. */

@@ -17,7 +17,7 @@ const overAnHour: EpisodeEvent = { kind: "time-passes", seconds: 3700 };
 const rotateCas: Events = [{ kind: "cas-rotated" }, up];
 const undeclaredKeys = ["/etc/kubernetes/pki/sa.key", "/etc/kubernetes/pki/sa.pub"] as const;
 
-function drawKill(prng: Prng, stepsMax: number): RestoreEvent["killed"] {
+export function drawKill(prng: Prng, stepsMax: number): RestoreEvent["killed"] {
   return { step: prng.integer(1, stepsMax), afterEffects: prng.integer(0, 2), script: prng.pick(["dies", "goes-on"]) };
 }
 

@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { expect } from "chai";
 import { stringify } from "yaml";
 import { findDrills, openDrills } from "../../../../src/simulator/drill";
@@ -12,6 +13,7 @@ import { describeEpisode, describeEpisodes } from "../../../../src/simulator/epi
 import { parseScenario } from "../../../../src/simulator/scenario";
 import { testSeed } from "../../../matrix";
 import * as defects from "../../../simulator/episode/old-defects";
+import { restoreDefects } from "../../../simulator/episode/restore-defects";
 import { expectError, expectErrorWording } from "../../../wording";
 
 /** The options of `quorate rehearse --runs 400`. */
@@ -67,6 +69,14 @@ describe("random episodes", function () {
     it(`catch a planner that ${title} (${checker})`, async () => {
       const breaks = ({ violations }: PlayedEpisode) => violations.some((violation) => violation.checker === checker);
       const { failures } = await exploreEpisodes({ ...defaults, parts, until: breaks });
+      expect(failures.map(({ played }) => breaks(played))).to.include(true);
+    });
+
+  for (const { title, checker, putBack } of restoreDefects)
+    it(`catch a restore that ${title} (${checker})`, async () => {
+      const breaks = ({ violations }: PlayedEpisode) => violations.some((violation) => violation.checker === checker);
+      putBack();
+      const { failures } = await exploreEpisodes({ ...defaults, until: breaks }).finally(() => mock.restoreAll());
       expect(failures.map(({ played }) => breaks(played))).to.include(true);
     });
 

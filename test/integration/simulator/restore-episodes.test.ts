@@ -1,0 +1,52 @@
+// The saved episodes of restores pass, and each fails with the defect that it was saved for.
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { mock } from "node:test";
+import { expect } from "chai";
+import { converge } from "../../../src/control-plane/converge/round";
+import { playEpisode } from "../../../src/simulator/episode/play";
+import { episodeSchema } from "../../../src/simulator/episode/script";
+import { describeEpisode } from "../../../src/simulator/episode/summary";
+import { parseScenario } from "../../../src/simulator/scenario";
+import { restoreDefects } from "../../simulator/episode/restore-defects";
+
+function saved(name: string) {
+  const file = join(__dirname, `../../scenarios/episodes/${name}.yaml`);
+  return parseScenario(readFileSync(file, "utf8"), file, episodeSchema);
+}
+
+describe("a saved episode", () => {
+  afterEach(() => mock.restoreAll());
+
+  for (const { title, checker, scenario, putBack } of restoreDefects)
+    it(`ends healthy, unless a restore ${title} (${checker})`, async () => {
+      const episode = saved(scenario);
+      const played = await playEpisode(episode);
+      expect([played.violations, played.isHealthy], describeEpisode(played).join("\n")).to.deep.equal([[], true]);
+      putBack();
+      const broken = await playEpisode(episode);
+      const checkers = broken.violations.map((violation) => violation.checker);
+      expect(checkers, describeEpisode(broken).join("\n")).to.include(checker);
+    });
+
+  it("has two serving clusters if old IDs leave out partitioned machines (one-cluster-serves)", async () => {
+    restoreDefects[3].putBack();
+    const { violations } = await playEpisode(saved("ids-of-an-earlier-outage"));
+    expect(violations.map(({ checker }) => checker)).to.include("one-cluster-serves");
+  });
+
+  it("fails if a refusal advises the command that it has refused (no-loop)", async () => {
+    const { violations } = await playEpisode(saved("two-members-with-unreadable-files"), {
+      converge: async (options) => {
+        const result = await converge(options);
+        const blockers = result.plan.blockers.map((blocker) => ({
+          ...blocker,
+          nextActions: [{ kind: "up" as const }],
+        }));
+        return { ...result, plan: { ...result.plan, blockers } };
+      },
+    });
+    expect(violations.map(({ checker }) => checker)).to.deep.equal(["no-loop"]);
+  });
+});
