@@ -11,6 +11,7 @@ import type { Screen } from "../reports/text/layout";
 import { exitCodes } from "../reports/text/verdict";
 import type { EngineLocation } from "../stack/choose-engine";
 import { currentStack, markLocation, withFittingHint } from "./error-hint";
+import { exitCodeOfError } from "./exit-code";
 import { toFileInputError } from "./file-errors";
 import { repeatable, union } from "./options/repeated";
 
@@ -175,7 +176,7 @@ export function reportError(context: CommandContext, thrown: unknown): void {
     context.stderr.write(`error: this is a bug in quorate: ${renderTrace(error)}`);
   } else if (context.jsonCommand !== undefined) {
     // Loaded lazily: JSON errors are rare.
-    const { exitCodeOfError, resultOfError } = require("./error-result") as typeof import("./error-result");
+    const { resultOfError } = require("./error-result") as typeof import("./error-result");
     context.stdout.write(renderResult(resultOfError(context.jsonCommand, error, exitCodeOfError(error))));
   } else context.stderr.write(renderError(error));
 }

@@ -4,7 +4,8 @@ import { isRecoveryError } from "../../core/errors";
 import { resultOfRun } from "../../reports/text/result-of-run";
 import type { HashedCheck } from "../../watch/hash-schedule";
 import type { CommandContext, LocationOptions } from "../context";
-import { exitCodeOfError, resultOfError } from "../error-result";
+import { resultOfError } from "../error-result";
+import { exitCodeOfError } from "../exit-code";
 import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 import { previewQuietly } from "../quiet-preview";
 
