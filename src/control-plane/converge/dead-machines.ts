@@ -100,7 +100,7 @@ function requireGone(
   consents: CommandConsents,
   dead: readonly string[],
 ): void {
-  if (blocker !== undefined) throw blockedError(blocker.message, [], { hint: blocker.nextStep });
+  if (blocker !== undefined) throw blockedError(blocker.message, [], { hint: blocker.nextStep, risks: [] });
   // guard: restore-without-unconfirmed-member
   requireAccepted(consents.about(scope), risks, (accept) =>
     dead.length > 0

@@ -66,7 +66,7 @@ describe("a restore without a project", () => {
   it("offers no consent while their machines answer [guard: restore-beside-live-member]", async () => {
     const ids = (await derive(off())).risks.map(({ id }) => id);
     const { code, risks, message } = await derive(withoutSshd(), ids);
-    expect([code, risks]).to.deep.equal(["blocked", undefined]);
+    expect([code, risks]).to.deep.equal(["blocked", []]);
     expect(message).to.contain("members that are not gone");
   });
 });

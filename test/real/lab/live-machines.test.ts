@@ -112,7 +112,7 @@ describe("a machine that may not be gone", function () {
     const counted = await startWriting([first]);
     const from = moved.address;
     const to = from.replace(/\d+$/, (last) => String(Number(last) + 100));
-    await moved.run(`systemctl disable etcd && sed -i s/${from}:/${to}:/g /etc/etcd.env`);
+    await moved.run(`sed -i s/${from}:/${to}:/g /etc/etcd.env`);
     for (const role of ["member", "admin"]) {
       const { certificate, key } = await lab.authority.issue({
         commonName: `etcd-${role}-node3`,
