@@ -13,7 +13,7 @@ import { Newcomer } from "./newcomer";
 const secret = "marked-value-of-a-secret";
 const secretKey = "/registry/secrets/shop/db";
 
-/** The rule that Quorate prints. sudo still records every other command of ops. */
+/** The rule that Quorate prints. sudo still records every other command. */
 const sudoers = "Defaults log_input,log_output\nops ALL=(root) NOPASSWD: NOLOG_INPUT: NOLOG_OUTPUT: /usr/bin/timeout\n";
 
 describe("a Secret and a key, with an encrypted backup policy", function () {
@@ -114,7 +114,7 @@ describe("a Secret and a key, with an encrypted backup policy", function () {
 
   it("are not in a support bundle, although etcd's log quotes the key", async () => {
     const line = `error: bad key $(sed -n '/-----/!p' /etc/ssl/etcd/ssl/ca-key.pem | tr -d '\\n')`;
-    await host(0).run(`echo "${line}" >/run/etcd-error; mkdir /run/systemd/system/etcd.service.d`);
+    await host(0).run(`echo "${line}" >/run/etcd-error; mkdir -p /run/systemd/system/etcd.service.d`);
     await host(0).run(
       "cat >/run/systemd/system/etcd.service.d/log.conf; systemctl daemon-reload; systemctl restart etcd",
       {
@@ -127,7 +127,7 @@ describe("a Secret and a key, with an encrypted backup policy", function () {
   });
 
   it("would be found: in an archive, in base64, in the journal and in sudo's log", async () => {
-    await host(1).run("runuser -u ops -- sudo cat /etc/ssl/etcd/ssl/ca-key.pem | cat");
+    await host(1).run("sudo cat /etc/ssl/etcd/ssl/ca-key.pem");
     await host(1).run(`logger ${secret}; journalctl --sync`);
     expect((await searchLogs([host(1)], markers)).join("\n"))
       .to.match(/sudo-io.*: key/)

@@ -22,6 +22,7 @@ describe("a Secret and the keys of the CAs, in a kubespray recovery", function (
 
   beforeEach(async () => {
     user = new Newcomer();
+    for (const host of suite.lab.hosts) await host.writeFile("/etc/sudoers.d/ops", "ops ALL=(root) NOPASSWD: ALL\n");
     await suite.lab.etcdctl(`put ${secretKey} ${secret}`, suite.host(0));
     const keyIn = async (path: string) => keyMarker(await suite.host(0).run(`cat ${path}`));
     markers = {
