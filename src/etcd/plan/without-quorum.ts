@@ -20,7 +20,7 @@ import { retiredForkBlockers } from "./members/uncounted-retired";
 import { type PlanPart, refuse } from "./plan-part";
 import { memberListBlocker, startBlocker } from "./preflight";
 import { restoreQuorum } from "./restore";
-import { blockersOnceStopped } from "./restore/foresee";
+import { blockersOnceStopped, onceStopped } from "./restore/foresee";
 import { findUncountedCluster } from "./restore/fork-advice";
 import { isRestoredData, restoreGoal } from "./restore/goal";
 import {
@@ -103,7 +103,23 @@ function planRestore(planning: Planning, restore: EtcdRestore): MembersPlan {
 /** Plans the declared restore, unless the restored cluster is already serving. A finished restore must not run again for a later fork. */
 function planRestoreOverServing(planning: Planning, restore: EtcdRestore | undefined): MembersPlan | undefined {
   const isFinished = servingSources(planning).some(({ quorum }) => quorum.isRestored);
-  return restore === undefined || isFinished ? undefined : planRestore(planning, restore);
+  if (restore === undefined || isFinished) return undefined;
+  const part = planRestore(planning, restore);
+  const isolated = part.steps.length > 0 ? isolatedMajority(planning, restore) : [];
+  return isolated.length > 0 ? refuse(...isolated) : part;
+}
+
+/** Once the serving members are stopped, a majority that runs without a leader would hold up the restore. It only needs its network. */
+function isolatedMajority(planning: Planning, restore: EtcdRestore): readonly EtcdBlocker[] {
+  const serving = planning.settings
+    .map(({ node }) => node)
+    .filter((node) => etcdOf(planning, node)?.read.kind === "seen");
+  const later = onceStopped(planning, serving);
+  const { clusterState: state } = later.assessment;
+  if (state.kind !== "quorum-lost" || !state.canBeStarted || !mustStartFirst(later, state, restore)) return [];
+  return startIntactMembers(later, state.wholeNodes ?? []).blockers.filter(
+    ({ reason }) => reason === "etcd-member-isolated",
+  );
 }
 
 function planLost(planning: Planning, state: LostQuorum): MembersPlan {

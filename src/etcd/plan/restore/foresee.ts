@@ -18,8 +18,13 @@ export function blockersOnceStopped(planning: Planning, goal: RestoreGoal): read
       return etcd !== undefined && canRun(etcd) && !isRestoredData(etcd, goal);
     });
   if (stopped.length === 0) return [];
-  const input = withMembersStopped(planning.input, stopped);
-  const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
-  const isOpen = ["unknown", "tool-failure", "certificates"].includes(assessment.clusterState.kind);
-  return isOpen ? memberBlockers(planningOf(input, assessment)) : [];
+  const later = onceStopped(planning, stopped);
+  const isOpen = ["unknown", "tool-failure", "certificates"].includes(later.assessment.clusterState.kind);
+  return isOpen ? memberBlockers(later) : [];
+}
+
+/** Assesses the cluster as it will be once these members are stopped. */
+export function onceStopped(planning: Planning, nodes: readonly string[]): Planning {
+  const input = withMembersStopped(planning.input, nodes);
+  return planningOf(input, assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts));
 }
