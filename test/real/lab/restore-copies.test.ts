@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import { expect } from "chai";
 import { CopiesSite, copiesDirectory } from "./copies-site";
 import { CountingWriter } from "./counting-writer";
+import { kubesprayClient } from "./etcd-sampler";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { signalAt } from "./operators";
 
@@ -28,7 +29,7 @@ describe("the copies that restores keep", function () {
 
   async function startWriter(): Promise<CountingWriter> {
     await writer?.stop();
-    writer = new CountingWriter(lab.hosts);
+    writer = new CountingWriter(lab.hosts, kubesprayClient, 200);
     await writer.waitForWrites();
     return writer;
   }

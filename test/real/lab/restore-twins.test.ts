@@ -5,6 +5,7 @@ import * as fs from "node:fs";
 import { expect } from "chai";
 import { CopiesSite } from "./copies-site";
 import { CountingWriter } from "./counting-writer";
+import { kubesprayClient } from "./etcd-sampler";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
 
 for (const isKubernetes of [true, false])
@@ -62,7 +63,7 @@ for (const isKubernetes of [true, false])
 
     it("adopts production, although it is below the revision of staging's snapshot", async () => {
       await site.adopt("production");
-      writer = new CountingWriter(lab.hosts);
+      writer = new CountingWriter(lab.hosts, kubesprayClient, 200);
       await writer.waitForWrites();
       await writer.stop();
       await site.run("production", 0, "quorate backup create");
