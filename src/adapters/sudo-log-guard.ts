@@ -61,11 +61,13 @@ export class SudoLogGuard {
     return { ...observation, sudoLog: { ...latest, secrets: [...this.secrets()], withheld } };
   }
 
-  // guard: transfer-secret-in-sudo-log
   private readonly refuse = async (login: LoggedLogin): Promise<string | undefined> => {
     const { id } = nameSudoLogRisk(this.node, login);
-    if (this.controlPlane.accept?.includes(id) === true || (await currentOperator().accepts(id))) return undefined;
-    return `sudo on ${this.node} records input or output, and its log would get a secret; ${excludeFromSudoLog(login)}, or accept the risk ${id}`;
+    const isAccepted = this.controlPlane.accept?.includes(id) === true || (await currentOperator().accepts(id));
+    // guard: transfer-secret-in-sudo-log
+    if (!isAccepted)
+      return `sudo on ${this.node} records input or output, and its log would get a secret; ${excludeFromSudoLog(login)}, or accept the risk ${id}`;
+    return undefined;
   };
 
   private async runSections(request: SectionsRequest): ReturnType<NodeShell["runSections"]> {

@@ -86,12 +86,12 @@ export function sudoLogNote({ node, log }: LoggedNode): Finding {
 }
 
 /** For a command that moves secrets without a plan. @throws RecoveryError "blocked" if there are such nodes. */
-// guard: command-secret-in-sudo-log
 export function refuseLoggedNodes(logged: readonly LoggedNode[]): void {
   if (logged.length === 0) return;
   const risks = logged.map(({ node, log }) => nameSudoLogRisk(node, log));
   const rules = [...new Set(logged.map(({ log }) => excludeFromSudoLog(log)))].join(", and ");
   const nodes = logged.map(({ node }) => node).join(", ");
+  // guard: command-secret-in-sudo-log
   throw blockedError(`sudo on ${nodes} records input or output, and its log would get secrets`, [], {
     hint: `${rules}; if the log may hold keys and etcd's data, run the same command with \`${risks.map(({ id }) => `--accept ${quoteWord(id)}`).join(" ")}\``,
     risks,
