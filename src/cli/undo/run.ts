@@ -93,7 +93,7 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
   const printChoices = (): void => {
     for (const line of describeChoices(
       replaced,
-      `${commandName()} undo ${quoteWord(id)} ${quoteWord(stackOptions)}`,
+      `${commandName()} undo ${quoteWord(id)} ${stackOptions}`,
       options,
     ))
       print(line);
