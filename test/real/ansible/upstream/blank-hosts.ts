@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { buildNginxImage, cacheEntry } from "../../lab/binaries";
+import { buildImages, buildNginxImage, cacheEntry, installKubernetes } from "../../lab/binaries";
 import { haproxyConfiguration } from "../../lab/kubeadm-cluster";
 import { buildRelease } from "../../lab/kubeadm-releases";
 import { installPrograms, prepareMachine } from "../../lab/requirements";
@@ -57,6 +57,9 @@ export const stackedLayout: Layout = {
   variables: { etcd_deployment_type: "kubeadm", etcd_image_repo: "registry.k8s.io/etcd", etcd_image_tag: "3.5.21-0" },
 };
 
+/** kubespray 2.31 and 2.32 both support it. site-vars.yml has the same version. */
+const kubeVersion = "1.34.3";
+
 const etcdDirectory = "etcd-v3.5.21-linux-amd64";
 
 /** Returns the hosts of a layout's inventory. */
@@ -72,6 +75,10 @@ export async function openBlankHosts(layout: Layout) {
   if (unfit !== undefined) return unfit;
   const built = await buildRelease("1.33");
   if (built.kind === "skipped") return built;
+  const kubernetes = await installKubernetes(kubeVersion);
+  if (kubernetes.kind === "skipped") return kubernetes;
+  const images = await buildImages(kubernetes, built.etcd, built.pause);
+  if (images.kind === "skipped") return images;
   const nginx = await buildNginxImage();
   if (nginx.kind === "skipped") return nginx;
   const etcdArchive = await packEtcd(built.etcd.directory);
@@ -85,17 +92,17 @@ export async function openBlankHosts(layout: Layout) {
     trees: ["containerd-1", "kubespray"],
     programs: [
       ...["kubeadm", "kubelet", "kubectl"].map((name) => ({
-        from: join(built.kubernetes.directory, name),
-        to: `opt/releases/${name}-1.33.4-amd64`,
+        from: join(kubernetes.directory, name),
+        to: `opt/releases/${name}-${kubeVersion}-amd64`,
       })),
-      { from: join(built.kubernetes.directory, "kubeadm"), to: "usr/local/bin/kubeadm" },
+      { from: join(kubernetes.directory, "kubeadm"), to: "usr/local/bin/kubeadm" },
       { from: join(built.crictl.directory, "crictl"), to: "usr/local/bin/crictl" },
       { from: etcdArchive, to: "opt/releases/etcd-3.5.21-linux-amd64.tar.gz" },
       { from: built.etcd.directory, to: `opt/releases/${etcdDirectory}` },
       { from: join(nginx.directory, "image.tar"), to: "opt/releases/nginx.tar" },
     ],
     furnish: (host) => furnish(layout, host),
-    images: built.images.directory,
+    images: images.directory,
   });
   await site.hosts.find(({ name }) => name === layout.loadBalancer)?.run("systemctl enable --now haproxy");
   await site.snapshot();

@@ -1,5 +1,5 @@
 # The lab site's variables, on top of kubespray's sample group_vars.
-kube_version: 1.33.4
+kube_version: 1.34.3
 etcd_version: 3.5.21
 kube_encrypt_secret_data: true
 # Nothing is downloaded.
