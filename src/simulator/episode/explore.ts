@@ -58,7 +58,10 @@ const withBackups: Readonly<Record<string, KubeadmSituation>> = {
     ]),
   ),
 };
-const situations = Object.keys({ ...onEtcd, ...kubeadmSituations, ...withFiles, ...withBackups });
+const firstOutages = Object.keys({ ...etcdSituations, ...kubeadmSituations, ...withFiles, ...backupSituations });
+const laterOutages = Object.keys({ ...onEtcd, ...withBackups }).filter((name) => !firstOutages.includes(name));
+/** One episode in this many has what an earlier outage or a twin has left over. */
+const laterShare = 7;
 const sparesMax = 4;
 
 /** Plays random episodes. The same seed gives the same episodes. */
@@ -88,11 +91,17 @@ export async function exploreEpisodes({
 }
 
 export function drawEpisode(seed: string, run: number): Episode {
-  const prng = createPrng(seed).fork(`episode ${run}`);
+  // Each family counts its own turns, so that a new situation in one leaves the other's episodes unchanged.
+  const laterTurns = Math.floor(run / laterShare);
+  const [label, situations, turn] =
+    run % laterShare === laterShare - 1
+      ? (["later outage", laterOutages, laterTurns] as const)
+      : (["episode", firstOutages, run - laterTurns] as const);
+  const prng = createPrng(seed).fork(`${label} ${turn}`);
   const firstTurn = createPrng(seed)
     .fork("first episode")
     .integer(0, situations.length - 1);
-  const situation = situations[(firstTurn + run) % situations.length] ?? "";
+  const situation = situations[(firstTurn + turn) % situations.length] ?? "";
   return episodeSchema.parse({
     version: 1,
     name: runName("episode", run, seed),

@@ -16,8 +16,8 @@ import * as defects from "../../../simulator/episode/old-defects";
 import { restoreDefects } from "../../../simulator/episode/restore-defects";
 import { expectError, expectErrorWording } from "../../../wording";
 
-/** The options of `quorate rehearse --runs 400`. */
-const defaults = { seed: "quorate", runs: 400 };
+/** The options of `quorate rehearse --runs 500`. */
+const defaults = { seed: "quorate", runs: 500 };
 
 const oldDefects: readonly (readonly [string, string, EpisodeParts])[] = [
   ["downgrades an upgraded cluster", "no-harm", defects.downgrades],
