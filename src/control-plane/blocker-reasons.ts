@@ -37,7 +37,7 @@ export const controlPlaneReasons = {
   },
   "sudo-log": {
     meaning:
-      "sudo records the input or output of Quorate's scripts, so no secret is sent to the node or read from it. That blocks backups, restores and the replacement of a member. Other repairs go on.",
+      "sudo records the input or output of Quorate's scripts, so no secret is sent to the node or read from it. That blocks backups, restores, and repairs that copy a key or etcd's data. Other repairs go on.",
     cause: "The sudoers file sets `log_input` or `log_output`.",
     act: "Add the sudoers rule in the message. If the log may hold private keys and etcd's data, accept the risk instead. For scheduled backups, put its ID in `quorate:accept`.",
   },

@@ -22,7 +22,6 @@ describe("nodes whose sudo records input and output", function () {
   const sudoers = (...lines: readonly string[]) =>
     Promise.all(lab.hosts.map((each) => each.run("cat >/etc/sudoers.d/zz-audit", { input: `${lines.join("\n")}\n` })));
   const logging = "Defaults log_input,log_output";
-  const members = () => lab.etcdctl("member list", host(0));
 
   before(async function () {
     this.timeout(openTimeoutMs);
@@ -83,14 +82,12 @@ describe("nodes whose sudo records input and output", function () {
     expect(await searchLogs(lab.hosts, markers)).to.deep.equal([]);
   });
 
-  it("refuse to replace a member before the first change, and replace it with the printed rule", async () => {
-    const before = await members();
+  it("get a member replaced, because its data comes from its peers, and a backup with the printed rule", async () => {
     await host(2).run("systemctl stop etcd; rm -rf /var/lib/etcd/member");
     await waitUntil("the others have a leader", () => lab.etcdctl("put written 1", host(0)));
-    const output = await user.expect(3, inSite("quorate up --yes --skip-preview"));
-    expect(await members()).to.equal(before);
+    const output = await user.expect(0, inSite("quorate up --yes --skip-preview"));
     await sudoers(logging, /`(ops ALL[^`]*)`/.exec(output.replace(/\s+/g, " "))?.[1] ?? expect.fail(output));
-    await user.expect(0, inSite("quorate up --yes --skip-preview && quorate backup create"));
+    await user.expect(0, inSite("quorate backup create"));
     expect(await searchLogs(lab.hosts, markers)).to.deep.equal([]);
   });
 

@@ -77,7 +77,7 @@ function nodesOf(step: Step): readonly string[] {
 
 export function sudoLogNote({ node, log }: LoggedNode): Finding {
   const { id } = nameSudoLogRisk(node, log);
-  const cause = "sudo records input or output, so backups, restores and the replacement of a member would be refused";
+  const cause = "sudo records input or output, so backups, restores and repairs that copy a key would be refused";
   return note(sudoLogCode, node, cause, {
     about: "host",
     code: sudoLogCode,
