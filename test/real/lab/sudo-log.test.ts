@@ -98,7 +98,9 @@ describe("nodes whose sudo records input and output", function () {
     expect(accepted).to.contain(ids[0]).and.not.to.contain("accepts nothing");
     const standing = ids.map((id, index) => `quorate config set --path 'quorate:accept[${index}]' ${id}`);
     await user.expect(0, inSite(`${standing.join(" && ")} && quorate backup create`));
-    expect(await user.expect(0, inSite("quorate up --yes"))).not.to.match(/accepts nothing|would be refused/);
+    // A refresh uses the recorded declaration, so the notes stay until an update has recorded the IDs.
+    await user.expect(0, inSite("quorate up --yes --skip-preview"));
+    expect(await user.expect(0, inSite("quorate preview"))).not.to.match(/accepts nothing|would be refused/);
     expect((await searchLogs(lab.hosts, markers)).join("\n"))
       .to.match(/sudo-io.*: secret/)
       .and.to.match(/sudo-io.*: key/);
