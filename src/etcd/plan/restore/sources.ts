@@ -60,7 +60,8 @@ export function restoreSources(planning: Planning): readonly RestoreSource[] {
   const foreign = all.filter(({ clusterId }) => isForeign(identity, clusterId));
   const own = all.filter((source) => !foreign.includes(source) && !unconfirmed.some((other) => other === source));
   const isReplaced = !facts.views.some(({ etcd }) => isSameId(answered(etcd.status)?.clusterId, identity.id));
-  const successors = foreign.filter((source) => isReplaced && maySucceed(source, own));
+  const earlier = own.length > 0 ? own : unconfirmed;
+  const successors = foreign.filter((source) => isReplaced && maySucceed(source, earlier));
   const others = foreign.filter((source) => !successors.includes(source));
   const foreignIds = [...new Set(others.map(({ clusterId }) => clusterId))];
   return [
