@@ -86,7 +86,7 @@ export class Player {
       retries = move === undefined ? retries + 1 : 0;
       if (retries > retriesMax) return this.judge.checkDeadEnd(this.site, reasons(), "no next step can be followed");
       for (const done of move?.done ?? ["waits"]) this.story.push({ source: "operator", text: `operator: ${done}` });
-      if (move !== undefined) followed.push(move.done.join());
+      if (move !== undefined) followed.push([...move.done, ...this.advice.map(({ reason }) => reason)].join());
       if (followed.filter((done) => done === followed.at(-1)).length > retriesMax)
         return this.judge.reportLoop(reasons());
       this.site = move?.site ?? this.site;

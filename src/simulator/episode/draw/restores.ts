@@ -96,7 +96,7 @@ function fromSurvivor({ nodes }: Cast): RestoreEvent {
 /** An outage with its restore, or a rollback of the healthy cluster. */
 function drawRestore(cast: Cast, killed: RestoreEvent["killed"]): Events {
   const { prng, hasBackups } = cast;
-  if (hasBackups && prng.chance(2, 3)) return [{ kind: "restore", rollBack: true, killed }];
+  if (hasBackups && prng.chance(5, 6)) return [{ kind: "restore", rollBack: true, killed }];
   const restore = prng.pick<RestoreEvent>([{ kind: "restore", advised: true }, fromSurvivor(cast)]);
   return [...loseQuorum(cast), { ...restore, killed }];
 }
@@ -107,7 +107,7 @@ function repairByHand(cast: Cast): Events {
 }
 
 function rerun({ prng }: Cast): SiteEvent {
-  return { kind: "rerun", source: prng.pick(["finish", "finish", "finish", "go-back", "survivor", "snapshot"]) };
+  return { kind: "rerun", source: prng.pick(["finish", "go-back", "survivor", "snapshot"]) };
 }
 
 function handOver({ prng }: Cast): SiteEvent {
@@ -115,7 +115,7 @@ function handOver({ prng }: Cast): SiteEvent {
 }
 
 function abandonRestore(cast: Cast): Events {
-  return [...drawRestore(cast, drawKill(cast.prng, cast.prng.pick([8, 8, 16]))), { kind: "abandon" }, doctor];
+  return [...drawRestore(cast, drawKill(cast.prng, cast.prng.pick([8, 8, 8, 16]))), { kind: "abandon" }, doctor];
 }
 
 /** The operator looks at the outage, and at what a restore without a project would ask for. */
@@ -158,10 +158,10 @@ const situations: Readonly<Record<string, (cast: Cast) => readonly EpisodeEvent[
   ],
   "restore-is-abandoned": (cast) => [
     ...abandonRestore(cast),
-    ...sometimes(cast, 3, [...repairByHand(cast), ...backup(cast, 1)]),
+    ...(cast.prng.chance(7, 8) ? [...repairByHand(cast), ...backup(cast, 1)] : []),
     ...sometimes(cast, 1, drawOutage(reshuffled(cast))),
     ...sometimes(cast, 1, [{ kind: "reuse-ids" } as const]),
-    rerun(cast),
+    ...cast.prng.shuffle<SiteEvent>([{ kind: "rerun", source: "finish" }, rerun(cast)]),
   ],
   "beside-a-twin": (cast) => [
     twin(cast),
