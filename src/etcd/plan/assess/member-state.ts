@@ -239,8 +239,9 @@ function judgePresent(
   const damage = findDamage(etcd);
   if (identity === undefined) {
     // guard: replace-member-that-was-not-read
-    if (damage !== undefined && service.state !== "unknown") return { state: "damaged", evidence: [damage, ...seen] };
-    return { state: "unknown", evidence: [...seen, "could not read the member id from its data"] };
+    if (damage === undefined || service.state === "unknown")
+      return { state: "unknown", evidence: [...seen, "could not read the member id from its data"] };
+    return { state: "damaged", evidence: [damage, ...seen] };
   }
   const { clusterId, memberId } = identity;
   const evidence = [...seen, `its data belongs to member ${memberId} of cluster ${clusterId}`];

@@ -66,11 +66,18 @@ export function findHeldData(input: EtcdPlanInput, restore: EtcdRestore): readon
     .filter(({ etcd }) => hasUsableData(etcd) && !isUnread(etcd))
     .map((view) => judge(input, source, view))
     .filter(({ hasQuorum }) => hasQuorum || (restored.length === 0 && source.revision !== undefined));
-  // guard: restore-over-writes-in-damaged-files
-  const damaged = others
+  return [...usable, ...writesInDamagedFiles(input, source, others), ...writesInLog(input, restore, source)];
+}
+
+// guard: restore-over-writes-in-damaged-files
+function writesInDamagedFiles(
+  input: EtcdPlanInput,
+  source: Source,
+  views: readonly ObservedView[],
+): readonly HeldData[] {
+  return views
     .filter(({ node, etcd }) => hasDamagedData(etcd) && input.history.sourceComparison?.members[node]?.content)
     .map((view) => ({ ...judge(input, source, view), isDamaged: true }));
-  return [...usable, ...damaged, ...writesInLog(input, restore, source)];
 }
 
 /** A restore from a stopped survivor copies only its database, which lacks the last writes before a crash. */
