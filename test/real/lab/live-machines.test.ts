@@ -20,8 +20,8 @@ describe("a machine that may not be gone", function () {
   const loseLeader = (host: LabHost) =>
     waitUntil("no leader", async () => (await lab.etcdctl("endpoint status", host)).includes("no leader"));
 
-  async function startWriting(hosts: readonly LabHost[]): Promise<CountingWriter> {
-    writer = new CountingWriter(hosts, kubesprayClient);
+  async function startWriting(): Promise<CountingWriter> {
+    writer = new CountingWriter(lab.hosts, kubesprayClient);
     await writer.waitForWrites();
     return writer;
   }
@@ -53,14 +53,14 @@ describe("a machine that may not be gone", function () {
       `${hosts.map(({ name }) => `-n ${name}=root@${name}`).join(" ")} --ssh-config ${lab.sshConfig}`;
     const restore = (hosts: readonly LabHost[]) => `quorate restore --survivor node1 ${nodesOf(hosts)} --yes`;
     const powerOffPeers = () => Promise.all([second.powerOff(), third.powerOff()]);
-    await (await startWriting(lab.hosts)).stop();
+    await (await startWriting()).stop();
     await powerOffPeers();
     await loseLeader(first);
     const old = idsIn(await user.expect(4, restore(lab.hosts)));
     expect(old).to.have.length(2);
 
     await lab.reset();
-    const counted = await startWriting([second, third]);
+    const counted = await startWriting();
     await isolateFirst();
     const named = await user.expect(4, `${restore(lab.hosts)} ${accepting(old)}`);
     expect(named).to.contain("Connection refused");
@@ -88,7 +88,7 @@ describe("a machine that may not be gone", function () {
     const run = (...words: readonly string[]) => site.run(...words, "--stack", site.stack);
     const restore = () => run("restore", "--survivor", "node1", "--yes");
     expectExit(await site.up(), 0);
-    const counted = await startWriting([second, third]);
+    const counted = await startWriting();
     await isolateFirst();
     expectExit(await run("retire", "--gone", "node2", "node3"), 0);
     expect(expectExit(await restore(), 3)).to.contain(`etcd at https://${third.address}:2380 accepts connections`);
@@ -109,7 +109,7 @@ describe("a machine that may not be gone", function () {
     const site = await systemdProject(lab);
     project = site;
     expectExit(await site.up(), 0);
-    const counted = await startWriting([first]);
+    const counted = await startWriting();
     const from = moved.address;
     const to = from.replace(/\d+$/, (last) => String(Number(last) + 100));
     await moved.run(`sed -i s/${from}:/${to}:/g /etc/etcd.env`);
@@ -121,11 +121,11 @@ describe("a machine that may not be gone", function () {
       await moved.writeFile(`/etc/ssl/etcd/ssl/${role}-node3.pem`, certificate);
       await moved.writeFile(`/etc/ssl/etcd/ssl/${role}-node3-key.pem`, key, "600");
     }
+    await other.powerOn();
     await lab.readdress(moved, to);
     await site.succeed("readdress", "--stack", site.stack, `node3=${to}`);
     expect(expectExit(await site.preview(), 0), "no machine claims the address").not.to.contain("address-not-changed");
 
-    await other.powerOn();
     const firewall = (action: string) => other.run(`iptables ${action} INPUT -d ${from} -j DROP`);
     await firewall("-A");
     await other.run(`ip address add ${from}/32 dev eth0`);
@@ -137,8 +137,11 @@ describe("a machine that may not be gone", function () {
     expect(await lab.etcdctl("member list", first)).to.contain(`https://${from}:2380`);
 
     await firewall("-A");
-    expectExit(await site.up("--accept", id), 0);
+    // The peers' failed connections to the old address can still be reported right after the move.
+    expect((await site.up("--accept", id)).output).to.contain(`(${id}, accepted by its ID)`);
     expect(await lab.etcdctl("member list", first)).to.contain(`https://${to}:2380`);
     await counted.expectNoLoss(lab.etcdctl, lab.hosts);
+    const isInSync = async () => (await site.preview("--expect-no-changes")).exitCode === 0;
+    await waitUntil("the cluster is in sync", isInSync, { deadlineMs: 240_000 });
   });
 });
