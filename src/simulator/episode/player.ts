@@ -123,7 +123,7 @@ export class Player {
   async run({ until, killed, nodes: onlyNodes }: Limits = {}): Promise<void> {
     const { judge } = this;
     const { identify: _identify, alterFiles = (files) => files, ...parts } = this.parts;
-    const opened = this.restore && (await this.open(this.restore));
+    const opened = this.restore && (await this.open(this.restore, parts));
     if (opened?.kind === "refused") return;
     const site = { ...this.site, ...(opened && { world: opened.world, controlPlane: opened.controlPlane }) };
     const { request, compareFiles: compare } = opened ?? {};
@@ -166,8 +166,8 @@ export class Player {
     if (opened !== undefined && result !== undefined) this.endRestore(opened, result);
   }
 
-  private async open(options: RestoreOptions): Promise<RestoreRun | RestoreRefusal> {
-    const opened = await openRestore(this.site, options, `backup-${this.restores++}`);
+  private async open(options: RestoreOptions, parts: PartsUnderTest): Promise<RestoreRun | RestoreRefusal> {
+    const opened = await openRestore(this.site, options, `backup-${this.restores++}`, parts);
     this.judge.outages.see(this.site);
     this.judge.noteAccepted(opened.accepted);
     if (opened.kind === "refused") {

@@ -17,7 +17,7 @@ import { viewOf } from "../../etcd/plan/assess/views";
 import { advance } from "../advance";
 import { compareWithBackup, type FileRequest } from "../backup-files";
 import { unreachableReason } from "../power";
-import { planOf, type Subject } from "../rehearsal/subject";
+import { type PartsUnderTest, planOf, type Subject } from "../rehearsal/subject";
 import { runStep } from "../script";
 import { nodeOf, type StoredBackup, type World } from "../world";
 import { openSource, type SnapshotSource } from "./restore-source";
@@ -53,6 +53,7 @@ export async function openRestore(
   given: Site,
   options: RestoreOptions,
   fresh: string,
+  parts: PartsUnderTest,
 ): Promise<RestoreRun | RestoreRefusal> {
   const consents = new CommandConsents({ accept: given.controlPlane.accept, restore: { isCommand: true } });
   const refuse = (...blockers: readonly Refusal[]): RestoreRefusal => {
@@ -63,8 +64,9 @@ export async function openRestore(
     const request = prepare(site, options, consents, fresh);
     if ("reason" in request) return refuse(request);
     const { controlPlane, recorded } = site;
-    const { steps, blockers } = planOf({ ...recorded, ...request }, request.world);
-    if (isRefusedByPreview(steps, blockers, request.request === "data"))
+    const { steps, blockers } = planOf({ ...recorded, ...parts, ...request }, request.world);
+    // A test that replaces the repair loop alters its plans, and the preview would hide that defect.
+    if (parts.converge === undefined && isRefusedByPreview(steps, blockers, request.request === "data"))
       return { kind: "refused", blockers, accepted: consents.accepted };
     const project = site !== given && { project: { controlPlane, recorded } };
     return { kind: "run", ...request, ...project, accepted: consents.accepted };
