@@ -60,7 +60,7 @@ describe("observeBackups", () => {
 describe("startObservingBackups", () => {
   const directory = useDirectory();
   const observe = (store: StoreDeclaration) =>
-    startObservingBackups({ backupPolicy: { store, recipients: [] } }, {})([], Date.now());
+    startObservingBackups({ backupPolicy: { store, recipients: [], unencrypted: true } }, {})([], Date.now());
 
   it("reports the policy's newest backup that is complete, has its files and is not dated in the future", async () => {
     const declaration = { kind: "directory", path: directory() } as const;
