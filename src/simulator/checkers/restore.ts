@@ -57,7 +57,7 @@ export class Outages {
 }
 
 /** Returns the raft groups that serve real data. */
-export function servingGroups(etcd: EtcdWorld): readonly string[] {
+function servingGroups(etcd: EtcdWorld): readonly string[] {
   return Object.keys(etcd.groups).filter((key) => etcd.groups[key]?.origin !== "began-empty" && hasQuorum(etcd, key));
 }
 

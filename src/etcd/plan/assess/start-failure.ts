@@ -39,7 +39,7 @@ export function judgeFailedStart(
 }
 
 /** Returns the cause of the member's last exit. Log lines before the last fatal line are ignored: they belong to earlier starts. */
-export function findStartFailure({ logTail, service }: EtcdObservation): StartFailure {
+function findStartFailure({ logTail, service }: EtcdObservation): StartFailure {
   const newestFirst = [...logTail, service.detail].reverse();
   for (const [index, line] of newestFirst.entries()) {
     if (isEnvironmentFault(line)) return failure("environment", line);
