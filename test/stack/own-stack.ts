@@ -59,7 +59,7 @@ export class OwnStack {
         new quorate.ControlPlane(name, {
           nodes: { "cp-0": { access: { kind: "simulated", world: root + "/world.json" } } },
           services: { kubelet: {} },
-          backupPolicy: { store: { kind: "directory", path: store }, recipients: [] },
+          backupPolicy: { store: { kind: "directory", path: store }, unencrypted: true },
           ...args,
         }, options);
       const append = (name, options = {}) =>

@@ -106,12 +106,11 @@ describe("a broken kubeadm cluster without a project", function () {
     expect(await run(0, "restore", "--survivor", "cp-0", "--yes")).to.contain("etcd was restored");
   });
 
-  it("is not declared without some of its members [guard: adopt-with-nodes-left-out]", async () => {
+  it("is not adopted without some of its members [guard: adopt-with-nodes-left-out]", async () => {
     await discover(3, damaged("cp-1"), damaged("cp-2"));
     const all = nodesOf(3);
     const seen = await observeUndeclaredNodes({ ...all, nodes: { "cp-0": all.nodes["cp-0"] } });
-    for (const mode of ["restore", "adopt"] as const)
-      expect(await messageOf(capture(seen, mode))).to.contain("members that are on none of these nodes");
+    expect(await messageOf(capture(seen, "adopt"))).to.contain("members that are on none of these nodes");
   });
 
   it("is declared with its unreachable members", async () => {

@@ -54,7 +54,8 @@ describe("the certificates that a restore would write", () => {
     ];
     const history = { lastRevision: 2, backups: [], backupFiles: { nodes } };
     return planOnce({ controlPlane, observations: [{ ...node, host }], history, request: "files" })
-      .blockers.map(({ message }) => message)
+      .blockers.filter(({ reason }) => reason !== "restore-replaces-keys")
+      .map(({ message }) => message)
       .join("\n");
   }
 

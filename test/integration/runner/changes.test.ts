@@ -39,7 +39,7 @@ describe("the tests to run for a change", () => {
     const probe = filesFor(["templates/nodes/probe/host.hbs"]);
     expect(probe).to.include.members(["real/host/local-node.test.ts", "real/lab/contract.test.ts"]);
     expect(probe.map(tierOf)).not.to.include("browser");
-    expect(filesFor(["test/real/lab/backup.test.ts"])).to.include("real/lab/backup.test.ts");
+    expect(filesFor(["test/real/lab/restore.test.ts"])).to.include("real/lab/restore.test.ts");
   });
 
   it("are defined for every file in the repository", function () {

@@ -24,8 +24,10 @@ export const unchangedRules: readonly Rule[] = [
           !(created.has(host) && addressNames.includes(name)),
       );
       if (unexpected === undefined) return met(`${context.written.hosts.length} hosts were compared.`);
-      const { host, name } = unexpected;
-      return violated(`'${name}' of '${host}' would change because its groups change`, {
+      const { host, name, before = "not set", after = "not set" } = unexpected;
+      // Any other variable may hold a password.
+      const values = addressNames.includes(name) ? ` from '${before}' to '${after}'` : "";
+      return violated(`'${name}' of '${host}' would change${values} because its groups change`, {
         smallestChange: `set ${name} directly on ${host} in the original inventory, so that it does not depend on the host's groups`,
       });
     },
