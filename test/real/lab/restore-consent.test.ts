@@ -81,7 +81,8 @@ describe("a restore that would discard data", function () {
     await host(0).run("systemctl stop etcd");
     const stopped = await user.expect(3, restoreFile());
     for (const output of [running, stopped]) expect(output).to.match(/has\s+another\s+history/);
-    expect(idsIn(stopped)).to.have.length(1).and.to.deep.equal(idsIn(running));
+    // Only a running member shows its raft index, so a stop by hand changes the ID.
+    for (const output of [running, stopped]) expect(idsIn(output).join()).to.match(/^discard-data-\w+$/);
   });
 
   it("asks only about the machine that is gone if the snapshot has the survivor's writes", async () => {
