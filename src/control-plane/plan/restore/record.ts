@@ -82,7 +82,8 @@ export function holdEndedRestore(plan: Plan, { controlPlane, observations, resto
   const record = findRestoreRecord(observations);
   if (!restores || !plansRestore(plan) || record === undefined || record.name !== controlPlane.etcd?.restore?.name)
     return noHold;
-  const isJudged = !hasBegun && record.phase !== "preparing";
+  // A restore that has stopped nothing, and has no consent to discard whatever it finds, is checked against the data like a new one.
+  const isJudged = !hasBegun && record.phase !== "preparing" && (record.wasDown === true || record.isRollBack);
   if (isJudged ? standingOf(record, observations) === "open" : record.phase !== "ended") return noHold;
   const declared = inProject(
     advice`; remove a declared ${bareKey("etcd.restore")}, because a new restore needs a new name`,
