@@ -89,11 +89,12 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
     const exitCode = isUnreachable ? exitCodes.unreachable : exitCodes.blocked;
     return finish(exitCode, "The undo was refused; nothing was changed.", outcome);
   };
-  const stackOptions = `--stack ${quoteWord(stack.name)}${options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`}`;
+  const cwdOption = options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`;
+  const stackOptions = `--stack ${quoteWord(stack.name)}${cwdOption}`;
   const printChoices = (): void => {
     for (const line of describeChoices(
       replaced,
-      `${commandName()} undo ${quoteWord(id)} ${stackOptions}`,
+      `${commandName()} undo ${quoteWord(id)} --stack ${quoteWord(stack.name)}${cwdOption}`,
       options,
     ))
       print(line);
