@@ -2,8 +2,6 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { diskOf, fullDiskError, isDiskFull } from "../adapters/disk-full";
-import { scratchParent } from "../adapters/private-directory";
 import { inputError, type RecoveryError } from "../core/errors";
 import { localStateDirectory } from "../core/state-directory";
 
@@ -30,6 +28,8 @@ const hints: Readonly<Record<string, string>> = {
 export function toFileInputError(error: unknown): RecoveryError | undefined {
   if (!(error instanceof Error)) return undefined;
   const { code = "", path: file, dest = file, syscall } = error as NodeJS.ErrnoException & { dest?: string };
+  // Loaded lazily: every command loads this file, also for --version.
+  const { fullDiskError, isDiskFull } = require("../adapters/disk-full") as typeof import("../adapters/disk-full");
   const full = syscall !== undefined && isDiskFull(error) ? (dest ?? fileOnFullDisk()) : undefined;
   if (full !== undefined) return fullDiskError(error, full);
   const reason = Object.hasOwn(reasons, code) ? reasons[code] : undefined;
@@ -43,6 +43,8 @@ export function toFileInputError(error: unknown): RecoveryError | undefined {
 
 /** Guesses the place of a write that has failed on an open file, from the directories that commands write to. */
 function fileOnFullDisk(): string | undefined {
+  const { diskOf } = require("../adapters/disk-full") as typeof import("../adapters/disk-full");
+  const { scratchParent } = require("../adapters/private-directory") as typeof import("../adapters/private-directory");
   const directories = [localStateDirectory(), scratchParent(), process.cwd()];
   const full = directories.find((directory) => (diskOf(directory)?.freeBytes ?? Infinity) < 1024 * 1024);
   return full && path.join(full, "file");

@@ -29,5 +29,7 @@ export function liveSecretsOf(
       .map(({ observed }) => observed);
     return [...settings.map(({ value }) => value), ...replaced.filter((text) => typeof text === "string")];
   });
-  return texts.flatMap((text) => [text, ...credentialsIn(text)]).filter((text) => text.length >= charactersMin);
+  // If the whole map of nodes is a secret, so is --name=cp-0. The output must still tell the nodes apart.
+  const isHidden = (text: string) => text.length >= charactersMin && text !== observation.node;
+  return texts.flatMap((text) => [text, ...credentialsIn(text)]).filter(isHidden);
 }

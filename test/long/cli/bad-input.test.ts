@@ -74,7 +74,7 @@ describe("the command line on bad input", function () {
       edit((config) => {
         config["quorate:topology"] = unknown;
       });
-      const known = "backup, cloud-foundry, kubeadm, kubespray, pks";
+      const known = "cloud-foundry, kubeadm, kubespray, pks";
       await refused(up, [new RegExp(`quorate:topology .*${known}.*${unknown}`)]);
     });
   }

@@ -186,30 +186,34 @@ describe("the configuration of a stack", function () {
   });
 
   it("gives the private key to every ssh access without a key file, and refuses a key that is not encrypted", async () => {
-    const stack = stacks.backup ?? expect.fail();
+    const stack = stacks.kubeadm ?? expect.fail();
     const { access } = ssh("a").a;
-    const nodes = { a: { access }, b: { access: { ...access, identityFile: "id" } } };
+    const node = stack.base.nodes.a;
+    const nodes = { a: node, b: { ...node, access: { ...access, identityFile: "id" } } };
     const values = { ...stack.base, nodes, etcd: { ...etcd, retired: { c: { access } } }, privateKey: "hunter22" };
-    const [, , inputs] = JSON.parse(await declaredBy("backup", stack, values));
+    const [, , inputs] = JSON.parse(await declaredBy("kubeadm", stack, values));
     const keys = [inputs, inputs.nodes.a.access, inputs.nodes.b.access, inputs.etcd.retired.c.access];
     expect(keys.map(({ privateKey }) => privateKey)).to.deep.equal([undefined, "hunter22", undefined, "hunter22"]);
-    for (const plain of [values, { ...stack.base, nodes: { a: { access: { ...access, privateKey: "hunter22" } } } }]) {
-      const refusal = await declaredBy("backup", stack, plain, []).catch(String);
+    for (const plain of [
+      values,
+      { ...stack.base, nodes: { a: { ...node, access: { ...access, privateKey: "hunter22" } } } },
+    ]) {
+      const refusal = await declaredBy("kubeadm", stack, plain, []).catch(String);
       expect(refusal).to.contain("config set --secret quorate:privateKey").and.not.contain("hunter22");
     }
   });
 
   it("passes passwords on as text, and refuses those that are not encrypted", async () => {
-    const stack = stacks.backup ?? expect.fail();
-    const [, , inputs] = JSON.parse(await declaredBy("backup", stack, { ...stack.base, ...secrets }));
+    const stack = stacks.kubeadm ?? expect.fail();
+    const [, , inputs] = JSON.parse(await declaredBy("kubeadm", stack, { ...stack.base, etcd, ...secrets }));
     expect([inputs.nodes.a.access.sudoPassword, inputs.etcd.client.password]).to.deep.equal(["123456", "true"]);
     for (const plain of [
       { sudoPassword: "hunter22" },
-      { etcdPassword: "hunter22" },
-      { nodes: { a: { access: { kind: "local", sudoPassword: "hunter22" } } } },
+      { etcd, etcdPassword: "hunter22" },
+      { nodes: { a: { ...stack.base.nodes.a, access: { kind: "local", sudoPassword: "hunter22" } } } },
       { etcd: { ...etcd, client: { password: "hunter22" } } },
     ]) {
-      const refusal = await declaredBy("backup", stack, { ...stack.base, ...plain }, []).catch(String);
+      const refusal = await declaredBy("kubeadm", stack, { ...stack.base, ...plain }, []).catch(String);
       expect(refusal)
         .to.match(/config set --secret quorate:\w+Password/)
         .and.not.contain("hunter22");

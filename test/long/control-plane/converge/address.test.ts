@@ -3,6 +3,7 @@
 import { expect } from "chai";
 import { isSettled, type Plan } from "../../../../src/control-plane/control-plane-plan";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../../src/control-plane/declaration";
+import { mapValues } from "../../../../src/core/json";
 import { advance, type Fault, injectFault, memoryWorld, observeNode, type World } from "../../../../src/simulator";
 import { trueCluster } from "../../../../src/simulator/checkers/truth";
 import { declareMove } from "../../../../src/simulator/readdress";
@@ -91,7 +92,7 @@ describe("a node whose address changed", () => {
   it("is not changed, and no member is removed, while the old machine still responds", () => {
     const { world, subject } = move(["cp-1"], [{ kind: "node-made-anew", node: "cp-1" }]);
     const seen = Object.keys(world.nodes).map((node) => observeNode(advance(world, 30), node, subject.controlPlane));
-    const answering = JSON.parse(JSON.stringify(seen).replace('"isFormerAnswering":false', '"isFormerAnswering":true'));
+    const answering = seen.map((node) => ({ ...node, presence: mapValues(node.presence ?? {}, () => "etcd") }));
     expect(planOf(subject, world, seen).steps).not.to.deep.equal([]);
     const { steps, blockers } = planOf(subject, world, answering);
     expect([steps, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["address-not-changed"]]);
