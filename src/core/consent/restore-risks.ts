@@ -86,7 +86,8 @@ export const restoreRows: { readonly [Kind in keyof RestoreRiskFacts]: Row<Kind>
     ],
   },
   "replace-files": {
-    meaning: "A backup's CAs, keys or settings replace those on a node. `restore --files-only --replace-authorities` asks for this ID.",
+    meaning:
+      "A backup's CAs, keys or settings replace those on a node. `restore --files-only --replace-authorities` asks for this ID.",
     facts: "the backup; for `--replace-authorities`, also the files that the node has",
     outage: ofData,
     aliases: [

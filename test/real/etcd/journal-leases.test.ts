@@ -28,9 +28,9 @@ for (const { name: minor } of chooseCases("the journal's leases on etcd", versio
     }
     /** Writes 300 keys, each with a lease of its own. */
     const putMany = (prefix: string, seconds: number) =>
-      Readable.from(Array(300).keys()).forEach((index) => put(`${prefix}/${index}`, seconds + index), {
-        concurrency: 20,
-      });
+      Readable.from(Array(300).keys())
+        .map((index) => put(`${prefix}/${index}`, seconds + index), { concurrency: 20 })
+        .toArray();
 
     before(async function () {
       this.timeout(openTimeoutMs);
