@@ -1,6 +1,6 @@
 // Creates directories that only this user can read, for sockets, temporary keys, pinned host keys and files shared between our processes.
 
-import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { inputError } from "../core/errors";
@@ -54,6 +54,18 @@ export function scratchDirectory(): PrivateDirectory {
       },
     );
   }
+}
+
+let ofProcess: string | undefined;
+
+/** Returns a scratch directory that is kept until the process exits, for files that the steps of a plan name. */
+export function processScratch(): string {
+  if (ofProcess === undefined || !existsSync(ofProcess)) {
+    const { path, remove } = scratchDirectory();
+    process.once("exit", remove);
+    ofProcess = path;
+  }
+  return ofProcess;
 }
 
 function createIn(given: string): PrivateDirectory {

@@ -18,7 +18,7 @@ export function withoutLabelledKeys(text: string): string {
   return text.replace(privateBlock, masked).replace(ageIdentity, masked);
 }
 
-/** Also masks a key in base64 without a label, such as that of an encryption configuration, a JWK or an encoded PEM file. */
+/** Also masks unlabelled keys in base64, as in an encryption configuration, a JWK or an encoded PEM file. */
 export function withoutKeys(text: string): string {
   return withoutLabelledKeys(text).replace(longWord, (match, _label, word?: string) =>
     word === undefined ? match : maskWord(word),

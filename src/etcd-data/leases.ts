@@ -35,7 +35,7 @@ export function unknownLeaseWarnings(
   if (keys.length === 0) return [];
   const examples = [...keys.slice(0, 3).map((key) => oneLine(key)), ...(keys.length > 3 ? ["..."] : [])].join(", ");
   return [
-    `the lease time of ${countText(keys.length, "key")} is unknown (${examples}); such keys do not expire after a restore, so delete those that are no longer needed`,
+    `the lease time of ${countText(keys.length, "key")} is unknown (${examples}); such keys do not expire after a restore, so delete the keys that you no longer need`,
   ];
 }
 

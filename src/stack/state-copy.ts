@@ -58,7 +58,7 @@ function replaceCopy({ backend, project, name, reference }: FoundStack, exported
   const copy = readState(...place);
   // guard: overwrite-newer-state-copy
   if (copy !== undefined && copy !== text && digestOf(text) === copied) {
-    const command = `${setting} quorate stack export --stack ${name} | quorate stack import --stack ${quoteWord(name)}`;
+    const command = `${setting} quorate stack export --stack ${quoteWord(name)} | quorate stack import --stack ${quoteWord(name)}`;
     return `the local copy of the state is newer than ${backend.url}; upload it with \`${command}\``;
   }
   if (copy !== text) writeState(...place, text);

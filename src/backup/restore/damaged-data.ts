@@ -13,7 +13,7 @@ import { resolveMember } from "../../etcd/settings";
 import type { MemberComparison } from "../../etcd/source-comparison";
 import { salvage } from "../../etcd-data/salvage";
 import { appliedIndexIn } from "../../etcd-data/salvage/buckets";
-import { isWhole } from "../../etcd-data/salvage/report";
+import { isRestorable } from "../../etcd-data/salvage/report";
 import type { Snapshot } from "../../etcd-data/snapshot";
 import { readWal, type Wal } from "../../etcd-data/wal/log";
 import { decodeRequest } from "../../etcd-data/wal/request";
@@ -95,8 +95,7 @@ function revisionIn(databaseFile: string, walDirectory: string): { revision: num
   try {
     const salvaged = salvage({ databaseFile, walDirectory });
     salvaged.close();
-    const caveats = salvaged.report.caveats.filter((caveat) => caveat !== "auth");
-    return { revision: salvaged.revision, isExact: isWhole({ ...salvaged.report, caveats }) };
+    return { revision: salvaged.revision, isExact: isRestorable(salvaged.report) };
   } catch (error) {
     if (isRecoveryError(error) && error.code === "input") return { revision: 0, isExact: false };
     throw error;

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { scratchDirectory } from "../../adapters/private-directory";
+import { processScratch } from "../../adapters/private-directory";
 import { idOf } from "../../certificates/pem";
 import type { Lender } from "../../control-plane/backup-files";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
@@ -69,7 +69,7 @@ export async function openNodeArchive(
   if (source.from === undefined || certificates === undefined) return { ...archive, ...source, ...common };
 
   const borrowed = await borrowFiles({ controlPlane, node, packed, contents: archive.contents, renames });
-  const file = join(borrowedDirectory(), `${borrowed.sha256}.tar.gz`);
+  const file = join(processScratch(), `${borrowed.sha256}.tar.gz`);
   if (!existsSync(file)) writeFileSync(file, borrowed.packed, { mode: 0o600 });
   const rename = <T>(value: T): T => mapStrings(value, (text) => renamed(text, renames)) as T;
   const models = certificates.certificates.map((certificate) => ({
@@ -82,18 +82,6 @@ export async function openNodeArchive(
   }));
   const lender = { node: source.from, kubeletName, certificates: { ...certificates, certificates: models } };
   return { ...(await unpack(borrowed.packed, file)), file, sha256: borrowed.sha256, ...common, lender };
-}
-
-let directory: string | undefined;
-
-/** The steps of a plan name these archives, so they are kept until the process exits. */
-function borrowedDirectory(): string {
-  if (directory === undefined) {
-    const { path, remove } = scratchDirectory();
-    process.once("exit", remove);
-    directory = path;
-  }
-  return directory;
 }
 
 function readChecked({ file, sha256 }: Source): Buffer {

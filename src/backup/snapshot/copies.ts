@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { throwIfFull } from "../../adapters/disk-full";
 import { partialFileMarker } from "../../adapters/local-files";
-import { scratchDirectory } from "../../adapters/private-directory";
+import { processScratch } from "../../adapters/private-directory";
 import { replaceFileFromStream } from "../../core/durable-file";
 import { isRecoveryError } from "../../core/errors";
 import { syncPath } from "../../core/sync-path";
@@ -16,14 +16,7 @@ import { type Label, labelSuffix, readLabel, writeLabel } from "./label";
 
 /** The path of an encrypted copy -> its plain data, if this process has it. */
 const opened = new Map<string, string>();
-let scratch: string | undefined;
 let count = 0;
-
-/** Returns a private directory that is removed when the process ends. */
-export function processScratch(): string {
-  if (scratch === undefined || !existsSync(scratch)) scratch = scratchDirectory().path;
-  return scratch;
-}
 
 /** Returns the path for the plain data of an encrypted copy. The file exists once this process has that data. */
 export function plainPathOf(file: string): string {

@@ -1,7 +1,7 @@
 // `quorate doctor`: diagnoses problems on live nodes. It needs no stack and no state.
 
 import { writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import type { Command } from "commander";
 import { stringify } from "yaml";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
@@ -112,7 +112,9 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   if (result.exitCode === exitCodes.asWanted) {
     const { removeExpiredCopies } =
       require("../../backup/snapshot/expiry") as typeof import("../../backup/snapshot/expiry");
-    removeExpiredCopies(join(localStateDirectory(context.env), "snapshots"), Date.now());
+    const { storedSnapshotsDirectory } =
+      require("../../backup/snapshot/stored") as typeof import("../../backup/snapshot/stored");
+    removeExpiredCopies(storedSnapshotsDirectory(undefined, localStateDirectory(context.env)), Date.now());
   }
   const program = commandName(context.env);
   const { restoreNote = "" } = examined;

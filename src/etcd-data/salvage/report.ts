@@ -79,3 +79,8 @@ export interface SalvageReport {
 export function isWhole({ lostRevisions, doubtfulKeys, caveats }: SalvageReport): boolean {
   return lostRevisions.length === 0 && doubtfulKeys.length === 0 && caveats.length === 0;
 }
+
+/** Like `isWhole`, but for a restore, which checks the users of a snapshot with authentication itself. */
+export function isRestorable(report: SalvageReport): boolean {
+  return isWhole({ ...report, caveats: report.caveats.filter((caveat) => caveat !== "auth") });
+}

@@ -1,6 +1,7 @@
 // Labels and encrypts the snapshots that a plan's steps keep on the operator's machine, for every command and for the Pulumi plugin.
 
 import { existsSync } from "node:fs";
+import { processScratch } from "../../adapters/private-directory";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { isRecoveryError } from "../../core/errors";
 import { errorText } from "../../core/finding-text";
@@ -18,7 +19,7 @@ export function withLocalCopies(nodes: NodeAccess, etcd: EtcdDeclaration | undef
     ...nodes,
     apply: async (step) =>
       step.kind === "etcdSaveSnapshot" && step.isEncryptedLater === true
-        ? nodes.apply({ ...step, downloadDirectory: copies().processScratch() })
+        ? nodes.apply({ ...step, downloadDirectory: processScratch() })
         : nodes.apply(step),
     collect: (step, into) =>
       orFailed(async () => {

@@ -12,7 +12,7 @@ import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
 import { resolveMember } from "../../etcd/settings";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { type Salvaged, salvage } from "../../etcd-data/salvage";
-import { isWhole } from "../../etcd-data/salvage/report";
+import { isRestorable } from "../../etcd-data/salvage/report";
 import { writeSnapshot } from "../../etcd-data/write-snapshot";
 import { refusal } from "./refusal";
 import type { ObservedSession, RestoreSession } from "./session";
@@ -124,10 +124,8 @@ async function readDirectory<T>(session: RestoreSession, given: string, use: (sa
   await copyMember(session, given, copy);
   const salvaged = salvage({ databaseFile: join(copy, "db"), walDirectory: copy });
   try {
-    // The restore checks the users of a snapshot with authentication itself.
-    const caveats = salvaged.report.caveats.filter((caveat) => caveat !== "auth");
     // guard: restore-damaged-directory
-    if (!isWhole({ ...salvaged.report, caveats }))
+    if (!isRestorable(salvaged.report))
       throw refusal("restore-source-damaged", {
         message: `the data in ${given} is damaged`,
         problems: salvaged.report.database.problems.slice(0, 3),

@@ -1,4 +1,4 @@
-// Names a restore: as the nodes have recorded it, as this machine has noted it, or anew.
+// Names a restore. It takes the name from the nodes' record or from the local record, and otherwise generates one.
 
 import { randomBytes } from "node:crypto";
 import { nameFromRecord } from "../../control-plane/plan/restore/command";

@@ -85,7 +85,7 @@ export class RestoreWatch {
   see({ step, before, after }: AppliedEffect): void {
     const [old, now] = [before, after].map(({ etcd }) => etcd?.nodes[step.node]);
     if (!restoreChanges.includes(step.kind) || old === undefined || now === undefined) return;
-    // A process that answers nobody locks its database, so only its stop shows which data it has.
+    // An unresponsive process locks its database, so only its stop shows which data it has.
     const isOnlyRead = step.kind === "etcdStopMember" && (!hasProcess(old) || old.isMute === true);
     if (!isOnlyRead) this.firstChange ??= `${step.kind} on ${step.node}`;
   }

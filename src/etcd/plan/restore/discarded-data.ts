@@ -94,7 +94,8 @@ function newerSnapshots(input: EtcdPlanInput, restore: EtcdRestore): readonly He
     .map((backup) => ({ ...copy, revision: backup.revision }));
   const stored = storedAfter(input, { clusterId, revision });
   // guard: restore-survivor-behind-store
-  if (stored !== undefined) return [...snapshots, { ...copy, node: backupStore, revision: stored.revision }];
+  if (stored !== undefined)
+    return [...snapshots, { ...copy, node: backupStore, isInStore: true, revision: stored.revision }];
   return snapshots;
 }
 

@@ -23,6 +23,8 @@ export interface HeldData {
   readonly isRefilled: boolean;
   /** True if etcd cannot use the member's files, so that only a salvage can recover their writes. */
   readonly isDamaged?: boolean;
+  /** True if the data is in the backup policy's store, and on no node. */
+  readonly isInStore?: boolean;
 }
 
 interface Source {

@@ -18,7 +18,7 @@ import { type Discard, findDiscards, restoreConsents } from "./discarded-data";
 import { findForeignSource, findForeignSurvivor } from "./foreign-source";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./goal";
 import { describeSource } from "./held-data";
-import { adviseStored, backupStore } from "./newest-stored";
+import { adviseStored } from "./newest-stored";
 import { type Advice, advisedBlocker, adviseRecovery, adviseSources } from "./recovery-advice";
 import { isUnread, restoreSources } from "./sources";
 
@@ -90,7 +90,7 @@ function localSpaceBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker |
 function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message }: Discard): EtcdBlocker {
   const { node, relation, hasQuorum, isRefilled } = worst;
   const { revision = 0, survivor } = describeSource(planning.input, goal.restore);
-  if (node === backupStore) return refuseSource(planning, "", message, adviseStored(worst.revision ?? 0));
+  if (worst.isInStore) return refuseSource(planning, "", message, adviseStored(worst.revision ?? 0));
   if (survivor !== undefined && node === goal.restore.source.node)
     return refuseSource(planning, node, message, adviseReplay(planning, node));
   if (relation === "newer" && !hasQuorum) {
