@@ -90,6 +90,8 @@ export interface EtcdHistory extends CopyPlace {
   readonly otherBackups?: readonly EtcdBackup[];
   /** Absent while a member serves, without a backup policy, or if its store could not be read. */
   readonly newestStored?: StoredState | undefined;
+  /** Why the store could not be read. */
+  readonly storeProblem?: string | undefined;
   /** Absent unless a restore is pending on real nodes. */
   readonly sourceComparison?: SourceComparison | undefined;
   /** Copies of data that differed between members. Absent: none. */

@@ -16,7 +16,7 @@ export type DataRelation = "contained" | "newer" | "foreign" | "unknown";
 export interface MemberComparison {
   /** Absent unless its data was read. */
   readonly revision?: number | undefined;
-  /** Absent if the source is a survivor, or if the data was not read. For damaged data, set only if it may have later writes. */
+  /** Absent if the data was not read. Next to a survivor, and for damaged data, set only if the member may have later writes. */
   readonly content?: DataRelation | undefined;
   /** Whether the snapshot has this member's cluster ID. Absent: unknown. */
   readonly hasSameClusterId?: boolean | undefined;

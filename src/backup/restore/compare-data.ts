@@ -64,7 +64,10 @@ export class DataComparison {
         const mayHaveCrashed = source.kind === "survivor" && !mayRun(view.etcd) && !view.etcd.service.isPaused;
         const isOpen =
           mayHaveCrashed || (!isRollBack && hasSameClusterId !== false && (revision ?? 0) <= (snapshot?.revision ?? 0));
-        members[view.node] = { hasSameClusterId, ...(isOpen && (await this.readOnce(view, nodes, snapshot))) };
+        const found = isOpen ? await this.readOnce(view, nodes, snapshot) : {};
+        members[view.node] = { hasSameClusterId, ...found };
+        // guard: restore-past-unread-log
+        if (mayHaveCrashed && found.revision === undefined) members[view.node] = { content: "unknown" };
       }
       const kubeSystem = kubeSystemOf(snapshot?.get(kubeSystemKey(etcd)));
       const labeled = source.kind === "snapshot" ? readLabel(source.file)?.identity : undefined;

@@ -56,16 +56,14 @@ async function compareLog(copying: Copying, wal: Wal, walDirectory: string): Pro
   if (!hasWritesAfter(wal, index ?? 0)) return {};
   if (!isSameCluster) return mayBeNewer;
   const { revision, isExact } = revisionIn(await copyDatabase(copying), walDirectory);
-  if (isExact) return compareRevision(source, revision) ?? mayBeNewer;
-  // A snapshot without an index is the result of a salvage, so it already has what could be recovered.
-  return index === undefined && !("etcd" in source) ? {} : mayBeNewer;
+  return (isExact ? compareRevision(source, revision) : undefined) ?? mayBeNewer;
 }
 
 async function compareDatabase(copying: Copying): Promise<MemberComparison> {
-  const { databaseBytes } = copying.member.etcd.data;
-  if (databaseBytes === undefined) return {};
+  const { databaseBytes = 0 } = copying.member.etcd.data;
   const file = await copyDatabase(copying);
-  if (statSync(file, { throwIfNoEntry: false })?.size !== databaseBytes) return mayBeNewer;
+  if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) !== databaseBytes) return mayBeNewer;
+  if (databaseBytes === 0) return {};
   // A silent survivor is compared once the restore has stopped it and read its revision.
   return compareRevision(copying.source, revisionIn(file, copying.directory).revision) ?? {};
 }

@@ -57,8 +57,10 @@ export function isAuthEnabledIn(buckets: Buckets): boolean {
   return valueIn(buckets, "auth", "authEnabled")?.[0] === 1;
 }
 
-/** Returns the buckets for the new snapshot. The applied index is left out, because it does not describe the salvaged keys. */
-export function salvagedBuckets(buckets: Buckets, leases: LeaseTimes): Buckets {
+/** Returns the buckets for the new snapshot. `index` is the last raft entry that the salvage has read, so a restore can tell a later log. */
+export function salvagedBuckets(buckets: Buckets, leases: LeaseTimes, index: number): Buckets {
   const meta = (buckets.get("meta") ?? []).filter(({ key }) => key.toString("latin1") !== indexKey);
-  return withLeases(new Map([...buckets, ["meta", meta]]), leases);
+  const value = Buffer.alloc(8);
+  value.writeBigUInt64BE(BigInt(index));
+  return withLeases(new Map([...buckets, ["meta", [{ key: Buffer.from(indexKey), value }, ...meta]]]), leases);
 }

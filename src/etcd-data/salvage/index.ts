@@ -90,6 +90,7 @@ function present(sources: SalvageSources, wal: Wal | undefined, rebuilt: Rebuilt
   }
   const revision = numberRevisions(states, rebuilt.revision);
   const buckets = new Map([...(sources.backup?.snapshot.otherBuckets() ?? []), ...database.buckets]);
+  const lastIndex = wal?.ranges.at(-1)?.last ?? 0;
   const caveats: Caveat[] = [...rebuilt.caveats];
   if (wal?.damage.some(({ kind }) => kind === "broken-chain")) caveats.push("wal-chain-broken");
   if (rebuilt.hasAuthChanges || isAuthEnabledIn(buckets)) caveats.push("auth");
@@ -112,7 +113,7 @@ function present(sources: SalvageSources, wal: Wal | undefined, rebuilt: Rebuilt
     },
     close: () => values.close(),
     clusterId: wal?.identity?.clusterId,
-    otherBuckets: () => salvagedBuckets(buckets, rebuilt.leases),
+    otherBuckets: () => salvagedBuckets(buckets, rebuilt.leases, Math.max(lastIndex, database.index ?? 0)),
     report: {
       method: rebuilt.method,
       revision,
@@ -121,7 +122,7 @@ function present(sources: SalvageSources, wal: Wal | undefined, rebuilt: Rebuilt
       wal: wal && {
         ranges: wal.ranges,
         damage: wal.damage,
-        uncommitted: Math.max(0, (wal.ranges.at(-1)?.last ?? 0) - Math.max(wal.commitIndex, database.index ?? 0)),
+        uncommitted: Math.max(0, lastIndex - Math.max(wal.commitIndex, database.index ?? 0)),
       },
       backupRevision: (sources.backup?.newest ?? sources.backup?.snapshot)?.revision,
       ...(leaseWarning !== undefined && { leaseWarning }),

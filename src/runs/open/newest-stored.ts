@@ -6,10 +6,11 @@ import { type EtcdHistory, observedViews } from "../../etcd/assessment";
 import { viewOf } from "../../etcd/plan/assess/views";
 import type { NodeObservation } from "../../nodes/observation";
 
-const storeTimeoutMs = 5000;
+/** A restore from a survivor needs consent without the answer, so it waits longer than advice does. */
+const timeoutSeconds = { advice: 5, survivor: 30 };
 
 export class NewestStoredSearch {
-  found: Pick<EtcdHistory, "newestStored"> = {};
+  found: Pick<EtcdHistory, "newestStored" | "storeProblem"> = {};
   private hasSearched = false;
 
   constructor(
@@ -19,7 +20,7 @@ export class NewestStoredSearch {
 
   /** Reads the store once. A store that fails leaves its newest state unknown, and holds up no repair. */
   async update(observations: readonly NodeObservation[]): Promise<void> {
-    const { backupPolicy } = this.controlPlane;
+    const { backupPolicy, etcd } = this.controlPlane;
     const isServing = observedViews(observations.map(viewOf)).some(({ etcd }) => etcd.read.kind === "seen");
     if (backupPolicy === undefined || isServing || this.hasSearched) return;
     this.hasSearched = true;
@@ -27,11 +28,14 @@ export class NewestStoredSearch {
     const { openStore } =
       require("../../backup/repository/open-store") as typeof import("../../backup/repository/open-store");
     const { newestStoredIn } = require("../../backup/journal/newest") as typeof import("../../backup/journal/newest");
-    const signal = AbortSignal.timeout(storeTimeoutMs);
+    const seconds = etcd?.restore?.source.kind === "survivor" ? timeoutSeconds.survivor : timeoutSeconds.advice;
+    const signal = AbortSignal.timeout(seconds * 1000);
     try {
       this.found = { newestStored: await newestStoredIn(openStore(backupPolicy.store, this.env, signal), Date.now()) };
     } catch (error) {
-      if (!signal.aborted && (!isRecoveryError(error) || error.code === "invariant")) throw error;
+      if (signal.aborted) this.found = { storeProblem: `it did not respond within ${seconds} seconds` };
+      else if (isRecoveryError(error) && error.code !== "invariant") this.found = { storeProblem: error.message };
+      else throw error;
     }
   }
 }

@@ -100,6 +100,31 @@ describe("a restore over a member's data", () => {
     expectWording((await expectRisk(onlyFirst(), { nodes: {} })).text);
   });
 
+  it("needs consent for a crashed survivor if its log, or a peer's, cannot be copied [guard: restore-past-unread-log]", async () => {
+    const survivor = { restore: { name: "night", source: { kind: "survivor", node: "cp-0" } } };
+    const etcd = declare(5, "systemd", survivor);
+    const five = nodeNames(5);
+    const crashed = [stopped, data({ offline: { revision: member.revision, totalKeys: 9 } })];
+    const views = five.reduce(
+      (seen, node, index) => change(seen, node, ...(index < 2 ? crashed : [wiped])),
+      healthyViews(membership(five, { clusterId, revision: member.revision }), five),
+    );
+    const blockers = async (failing?: string) => {
+      const nodes = {
+        copyWal: async (node, ...paths) =>
+          node === failing ? { kind: "failed", message: "cut" } : disk.copyWal(node, ...paths),
+      };
+      const sourceComparison = await new DataComparison(etcd, etcd.restore.source).compare(observedViews(views), nodes);
+      return planEtcd(planInput(etcd, views, { history: { ...noHistory, sourceComparison } })).blockers;
+    };
+    expect(await blockers()).to.deep.equal([]);
+    for (const node of ["cp-0", "cp-1"]) {
+      const [{ where, risks, message, nextStep }] = await blockers(node);
+      expect([where, risks[0].kind]).to.deep.equal([node, "discard-data"]);
+      expectWording([message, String(nextStep)]);
+    }
+  });
+
   it("advises stopping a member without a quorum that serves no snapshot", async () => {
     const views = onlyFirst(change(serving(clusterId, member.revision), "cp-0", leaderless));
     expectWording((await expectRisk(views, {})).text);

@@ -3,9 +3,13 @@
 import { cpSync, existsSync } from "node:fs";
 import { expect } from "chai";
 import { DataComparison } from "../../../src/backup/restore/compare-data";
+import { compareDamagedMember } from "../../../src/backup/restore/damaged-data";
 import { observedViews } from "../../../src/etcd/assessment";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { salvage } from "../../../src/etcd-data/salvage";
+import { openSnapshot } from "../../../src/etcd-data/snapshot";
 import { readWal } from "../../../src/etcd-data/wal/log";
+import { writeSnapshot } from "../../../src/etcd-data/write-snapshot";
 import { testConsents } from "../../consents";
 import {
   change,
@@ -34,7 +38,7 @@ describe("a restore from a survivor next to a damaged member", () => {
   const etcd = declare(3, "systemd", { restore: { name: "night", source } });
 
   /** The survivor lacks the last `behind` entries of the damaged member. */
-  async function plan(files: Damaged, behind: number, { accept = [] as readonly string[], canCopy = true } = {}) {
+  async function plan(files: Damaged, behind: number, { accept = [], canCopy = true, isSized = true } = {}) {
     const lastIndex = readWal(writeMember(pathOf("whole"), member, {}).walDirectory).ranges.at(-1)?.last ?? 0;
     const { databaseFile, walDirectory } = writeMember(pathOf("data"), member, files);
     const nodes = {
@@ -48,7 +52,7 @@ describe("a restore from a survivor next to a damaged member", () => {
     const observed = data({
       state: files.wal === null || files.database === null ? "incomplete" : "present",
       damage: files.database ? "invalid database" : undefined,
-      databaseBytes: files.database === null ? undefined : member.database.length,
+      databaseBytes: files.database === null || !isSized ? undefined : member.database.length,
       ...(files.wal !== undefined && { identity: undefined }),
     });
     const position = status({ revision: member.revision - behind, raftIndex: lastIndex - behind });
@@ -88,6 +92,32 @@ describe("a restore from a survivor next to a damaged member", () => {
       expect((await plan(files, 0, { canCopy: false })).ids).to.have.length(1);
     });
   }
+
+  it("needs consent if the probe did not report the size of a database that exists", async () => {
+    expect((await plan({ wal: null }, 0, { isSized: false })).ids).to.have.length(1);
+  });
+
+  it("compares a salvaged snapshot by the log that it was made from", async () => {
+    const compareWith = async (files: Damaged) => {
+      const salvaged = salvage(writeMember(pathOf("source"), member, files));
+      writeSnapshot(pathOf("salvaged.db"), salvaged, salvaged);
+      salvaged.close();
+      const { walDirectory } = writeMember(pathOf("data"), member, { database: null });
+      const nodes = {
+        async copyWal(_node: string, _wal: string, into: string) {
+          cpSync(walDirectory, into, { recursive: true });
+          return { kind: "done" };
+        },
+      };
+      const [view] = observedViews(healthyViews(membership(names), names));
+      const source = openSnapshot(pathOf("salvaged.db"));
+      const found = await compareDamagedMember({ nodes, etcd, member: view, source, isSameCluster: true });
+      source.close();
+      return found;
+    };
+    expect(await compareWith({ database: null })).to.deep.equal({});
+    expect(await compareWith({ database: member.earlierDatabase, wal: null })).to.deep.equal({ content: "unknown" });
+  });
 
   it("needs no consent if nothing in the files is readable", async () => {
     expect(await plan({ database: garbage, wal: garbage }, 200)).to.deep.include({ hasSteps: true, ids: [] });

@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { expectWording } from "../../wording";
 import { change, data, declare, healthyViews, membership, nodeNames, planInput, stopped, wiped } from "./builders";
 
 const cluster = membership(nodeNames(3));
@@ -32,6 +33,12 @@ describe("the only survivor", () => {
     expect([refused.steps, firstRestore(refused)]).to.deep.equal([[], "newest-backup"]);
     expect(refused.blockers[0].risks.map(({ kind }) => kind)).to.deep.equal(["discard-data"]);
     expect(plan(storeAt(revision), { restore }).blockers).to.deep.equal([]);
+  });
+
+  it("needs consent if the store could not be read [guard: restore-survivor-past-unread-store]", () => {
+    const { steps, blockers } = plan({ storeProblem: "it did not respond within 30 seconds" }, { restore });
+    expect([steps, blockers[0].risks.map(({ kind }) => kind)]).to.deep.equal([[], ["discard-data"]]);
+    expectWording([blockers[0].message, String(blockers[0].nextStep)]);
   });
 
   it("needs consent while its log is ahead of its database [guard: restore-survivor-without-its-log]", () => {

@@ -92,10 +92,14 @@ function newerSnapshots(input: EtcdPlanInput, restore: EtcdRestore): readonly He
   const snapshots = [...confirmedBackups(history), ...snapshotsOnNodes({ input }).map(({ backup }) => backup)]
     .filter((backup) => backup.revision > revision)
     .map((backup) => ({ ...copy, revision: backup.revision }));
+  const inStore = { ...copy, node: backupStore, isInStore: true };
   const stored = storedAfter(input, { clusterId, revision });
   // guard: restore-survivor-behind-store
-  if (stored !== undefined)
-    return [...snapshots, { ...copy, node: backupStore, isInStore: true, revision: stored.revision }];
+  if (stored !== undefined) return [...snapshots, { ...inStore, revision: stored.revision }];
+  const { storeProblem } = history;
+  // guard: restore-survivor-past-unread-store
+  if (storeProblem !== undefined)
+    return [...snapshots, { ...inStore, relation: "unknown", revision: undefined, storeProblem }];
   return snapshots;
 }
 
@@ -156,6 +160,9 @@ const differences: Partial<Record<HeldData["relation"], string>> = {
 
 function describeLoss(worst: HeldData, nodes: string, source: string, sourceRevision: number | undefined): string {
   const { node, relation, revision = "unknown", clusterId = unknownCluster } = worst;
+  if (node === source && relation === "unknown")
+    return `the write-ahead log on ${node} could not be read, and may have writes that a restore of the database would lose`;
+  if (worst.storeProblem !== undefined) return `${node} may have newer data than ${source}: ${worst.storeProblem}`;
   if (node === source)
     return `the database on ${node} is at revision ${sourceRevision}, but its write-ahead log goes on to revision ${revision}: a restore of the database would lose those writes`;
   if (relation === "newer")

@@ -25,6 +25,8 @@ export interface HeldData {
   readonly isDamaged?: boolean;
   /** True if the data is in the backup policy's store, and on no node. */
   readonly isInStore?: boolean;
+  /** Why that store could not be read. */
+  readonly storeProblem?: string;
 }
 
 interface Source {
@@ -86,9 +88,10 @@ function writesInDamagedFiles(
 // guard: restore-survivor-without-its-log
 function writesInLog({ history }: EtcdPlanInput, { source: { node = "" } }: EtcdRestore, source: Source): HeldData[] {
   const { survivor, clusterId } = source;
-  const { revision = 0 } = history.sourceComparison?.members[node] ?? {};
-  if (survivor === undefined || revision <= (source.revision ?? Infinity)) return [];
-  return [{ node, clusterId, revision, relation: "newer", hasQuorum: false, isRefilled: false }];
+  const { revision, content } = history.sourceComparison?.members[node] ?? {};
+  const relation = (revision ?? 0) > (source.revision ?? Infinity) ? "newer" : content;
+  if (survivor === undefined || relation === undefined) return [];
+  return [{ node, clusterId, revision, relation, hasQuorum: false, isRefilled: false }];
 }
 
 function judge(input: EtcdPlanInput, source: Source, view: ObservedView): HeldData {

@@ -90,6 +90,10 @@ function localSpaceBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker |
 function discardBlocker(planning: Planning, goal: RestoreGoal, { worst, message }: Discard): EtcdBlocker {
   const { node, relation, hasQuorum, isRefilled } = worst;
   const { revision = 0, survivor } = describeSource(planning.input, goal.restore);
+  if (worst.storeProblem !== undefined) {
+    const text = advice`make the store readable, check it with ${quorate("backup", "list")}, and run the same command again`;
+    return refuseSource(planning, "", message, { text, actions: [{ kind: "investigate" }] });
+  }
   if (worst.isInStore) return refuseSource(planning, "", message, adviseStored(worst.revision ?? 0));
   if (survivor !== undefined && node === goal.restore.source.node)
     return refuseSource(planning, node, message, adviseReplay(planning, node));
