@@ -2,6 +2,7 @@
 // `EtcdNodeView` per node.
 
 import type { RecordedCas } from "../certificates/observation";
+import type { RestoreRecord } from "../nodes/restore-record";
 import type { CopyIdentity, Generation } from "./identity";
 import type { KubeSystem } from "./kube-system";
 import type { CopyPlace } from "./local-copy";
@@ -28,6 +29,8 @@ export type EtcdNodeView =
       readonly etcd: EtcdObservation;
       /** When the API server's manifest was last written. */
       readonly apiServerSinceSeconds?: number;
+      /** The node's own copy of the record. */
+      readonly lastRestore?: RestoreRecord;
     };
 
 export type ObservedView = Extract<EtcdNodeView, { readonly kind: "observed" }>;

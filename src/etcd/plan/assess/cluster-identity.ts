@@ -36,7 +36,7 @@ export function identifyCluster(
   if (replacedClusters(etcd, views, history).length > 0)
     return { id: restoredClusterIds(etcd)[0], origin: "restored", isAccepted: true };
   if (accepted !== undefined) return { id: accepted, origin: "accepted", isAccepted: true };
-  const successor = findSuccessor(etcd, lastClusterId, held);
+  const successor = findSuccessor(etcd, lastClusterId, views);
   if (successor !== undefined) return { id: successor, origin: "restored", isAccepted: false };
   return { id: lastClusterId, origin: "recorded", isAccepted: false };
 }
@@ -160,15 +160,21 @@ export function acceptedByName(
 
 /**
  * Finds a cluster that was restored from the recorded cluster, in case `up` exited before it could record the new id. A restored
- * cluster's id is derived from the restore name. This function can only try the names that quorate suggests, so it misses any other name.
+ * cluster's id is derived from the restore name. A name that Quorate has not suggested counts only next to the replaced cluster.
  */
 function findSuccessor(
   etcd: EtcdDeclaration,
   recorded: MemberId | undefined,
-  held: readonly MemberId[],
+  views: readonly ObservedView[],
 ): MemberId | undefined {
+  const held = heldClusters(views);
   if (recorded === undefined || held.every((id) => isSameId(id, recorded))) return undefined;
-  const successors = offeredRestoreNames(recorded).flatMap((name) => idsRestoredUnder(etcd, name));
+  // The members that a restore has left out may come back, and an outdated state takes them for the cluster.
+  const isBack = views.some((view) => clusterHeldBy(view.etcd) === recorded && !view.etcd.service.isPaused);
+  const ended = views.flatMap(({ lastRestore }) =>
+    isBack && lastRestore?.replaced?.clusterId === recorded ? lastRestore.name : [],
+  );
+  const successors = [...offeredRestoreNames(recorded), ...ended].flatMap((name) => idsRestoredUnder(etcd, name));
   return successors.reverse().find((id) => held.includes(id));
 }
 

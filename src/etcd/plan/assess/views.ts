@@ -25,8 +25,9 @@ export function viewOf(observation: NodeObservation): EtcdNodeView {
     return { kind: "unseen", node, reason: host.reason, ...timeout };
   }
   const manifest = valueIn(observation.manifests)?.find(({ fileName }) => fileName === "kube-apiserver.yaml");
-  const since = knownFields({ apiServerSinceSeconds: manifest?.modifiedAtSeconds });
-  return { kind: "observed", node, timeSeconds: host.value.timeSeconds, etcd: etcd.value, ...since };
+  const lastRestore = valueIn(observation.restore);
+  const more = knownFields({ apiServerSinceSeconds: manifest?.modifiedAtSeconds, lastRestore });
+  return { kind: "observed", node, timeSeconds: host.value.timeSeconds, etcd: etcd.value, ...more };
 }
 
 /** Assesses the members from these views. `lastRevision` is a revision that the cluster has served before, if one is known. */

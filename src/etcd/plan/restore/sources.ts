@@ -95,9 +95,15 @@ export function snapshotsOnNodes(planning: Pick<Planning, "input">): readonly Sn
   const { id: clusterId } = identityOf(planning);
   if (clusterId === undefined) return [];
   const generation = ownIdentity(planning.input).generations.findLast((own) => own.clusterId === clusterId);
-  return observedViews(views).flatMap(({ node, etcd }) =>
+  return observedViews(views).flatMap(({ node, etcd, lastRestore }) =>
     (answered(etcd.snapshots)?.files ?? []).flatMap(({ path, sha256, takenAtSeconds, revision, isVerified }) => {
-      const isOwn = basename(path).startsWith(`${clusterId}-r`) && !predates(takenAtSeconds, generation);
+      // A restore that was given up may have left the only copy of its survivor's data.
+      const isOfSurvivor =
+        lastRestore?.source.kind === "survivor" &&
+        lastRestore.replaced?.clusterId === clusterId &&
+        basename(path) === restoreFileName(lastRestore);
+      const isOwn =
+        (basename(path).startsWith(`${clusterId}-r`) || isOfSurvivor) && !predates(takenAtSeconds, generation);
       const isKept = storedWith(history, sha256) !== undefined;
       if (!isVerified || revision === undefined || !isOwn || isKept) return [];
       const named = { revision, takenAtSeconds, sha256 };
