@@ -40,3 +40,5 @@
   shell: "mkdir -p {{ etcd_cert_dir }} && base64 -d | tar -xf - -C {{ etcd_cert_dir }}"
   args:
     stdin: "{{ packed_certificates.stdout }}"
+  # Ansible would copy the input to the host's journal. kubespray's tasks keep keys out of it too.
+  no_log: true

@@ -12,6 +12,7 @@ import { caseTimeoutMs, useKubesprayLab } from "./kubespray-lab";
 
 const secret = "marked-value-of-a-secret";
 const secretKey = "/registry/secrets/shop/db";
+const kubeletUnit = "/etc/systemd/system/kubelet.service";
 
 describe("a Secret and the keys of the CAs, in a kubespray recovery", function () {
   this.timeout(caseTimeoutMs);
@@ -42,7 +43,7 @@ describe("a Secret and the keys of the CAs, in a kubespray recovery", function (
     const kubespray = `--kubespray-dir ${__dirname} --kubespray-version ${kubesprayTag()} --ansible ${suite.tools.playbook}`;
     return user.expect(
       exitCode,
-      `export ${variables.join(" ")} PATH=$PATH:${dirname(suite.tools.playbook)} && quorate inventory -i ${inventory} ${kubespray} ${options} -o recovery && sh recovery/recover.sh`,
+      `export PULUMI_CONFIG_PASSPHRASE=x ${variables.join(" ")} PATH=$PATH:${dirname(suite.tools.playbook)} && quorate inventory -i ${inventory} ${kubespray} ${options} -o ${user.at("recovery")} && sh recovery/recover.sh`,
     );
   }
 
@@ -79,7 +80,9 @@ describe("a Secret and the keys of the CAs, in a kubespray recovery", function (
   it("are not left by the recovery of all hosts from an encrypted backup", async () => {
     // The fake control plane runs no pods, so `init` gets only its keys.
     for (const host of suite.lab.hosts)
-      await host.run("systemctl disable --now kubelet; rm /etc/kubernetes/manifests/*");
+      await host.run(
+        `systemctl disable --now kubelet; rm /etc/kubernetes/manifests/*; mv ${kubeletUnit} /root; systemctl daemon-reload`,
+      );
     const nodes = suite.lab.hosts.map(({ name }) => `-n ${name}=root@${name}`).join(" ");
     const policy = `--backup-to ${user.at("store")} --backup-key key.txt`;
     await user.expect(0, `quorate init site ${nodes} --ssh-config ${suite.lab.sshConfig} ${policy}`);
@@ -87,11 +90,13 @@ describe("a Secret and the keys of the CAs, in a kubespray recovery", function (
       0,
       "cd site && export PULUMI_CONFIG_PASSPHRASE=x && quorate stack init prod && quorate backup create",
     );
+    for (const host of suite.lab.hosts)
+      await host.run(`mv /root/kubelet.service ${kubeletUnit}; systemctl daemon-reload`);
     await suite.bench.reprovision(0, 1, 2);
     for (const host of suite.lab.hosts) await loseControlPlane(host);
     const all = "node1,node2,node3";
     await recoverWithoutLeak(
-      `--broken-etcd ${all} --broken-control-plane ${all} --backup latest --store store --identity key.txt`,
+      `--broken-etcd ${all} --broken-control-plane ${all} --backup latest --cwd site --stack prod --identity ${user.at("key.txt")}`,
     );
   });
 });
