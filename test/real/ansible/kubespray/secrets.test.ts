@@ -81,7 +81,7 @@ describe("a Secret and the keys of the CAs, in a kubespray recovery", function (
     // The fake control plane runs no pods, so `init` gets only its keys.
     for (const host of suite.lab.hosts)
       await host.run(
-        `systemctl disable --now kubelet; rm /etc/kubernetes/manifests/*; mv ${kubeletUnit} /root; systemctl daemon-reload`,
+        `systemctl disable --now kubelet; rm /etc/kubernetes/manifests/*; mv ${kubeletUnit} /root; systemctl daemon-reload; systemctl reset-failed`,
       );
     const nodes = suite.lab.hosts.map(({ name }) => `-n ${name}=root@${name}`).join(" ");
     const policy = `--backup-to ${user.at("store")} --backup-key key.txt`;
