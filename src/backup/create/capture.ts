@@ -3,7 +3,7 @@
 
 import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
 import { recordRestoreEnd } from "../../control-plane/converge/restore-record";
-import { observeSkippingHashes } from "../../control-plane/converge/round";
+import { observeAll } from "../../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
@@ -48,7 +48,8 @@ export async function captureCluster(
 ): Promise<Captured> {
   const { controlPlane, nodes, clock, admission, snapshotFile, onProgress } = request;
   const past = knownPast(admission, clock.nowMs());
-  const observations = request.observations ?? (await observeSkippingHashes(controlPlane, nodes));
+  // Only the data hashes show a member whose values have changed on its disk. Its snapshot would pass every check.
+  const observations = request.observations ?? (await observeAll(controlPlane, nodes));
   await recordRestoreEnd(observations, nodes);
   const snapshot = await identify(
     request,

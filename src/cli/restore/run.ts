@@ -176,7 +176,7 @@ export async function restoreFrom(
   print(...warnings.map((warning) => `warning: ${warning}`));
   if (named.alreadyDone !== undefined) print(`note: ${named.alreadyDone}`);
   const observed = { ...opened, views: observations.map(viewOf) };
-  const restore = declare(observed, named.name, source);
+  const restore = declare(observed, { source, observations, named });
   const isUnderWay = hasRestoredData({ ...observed.etcd, restore }, observed.views);
   const { session, files, settings } =
     source.kind === "snapshot"
@@ -222,7 +222,7 @@ export async function restoreFrom(
   if (cautions.length > 0) print(...cautions, "");
 
   const knownRevisions = [stored, archived, cost.diff?.fromRevision].filter((revision) => revision !== undefined);
-  const declared = declare(session, named.name, source, knownRevisions, files);
+  const declared = declare(session, { source, observations, named }, knownRevisions, files);
   if (source.kind === "snapshot" && !isUnderWay) requireSnapshotAccess(session, source.file);
   // guard: roll-back-without-copy
   if (options.rollBack === true && !isUnderWay) requireCopy(session, cost.currentFile);
@@ -251,14 +251,13 @@ export async function restoreFrom(
 /** `knownRevisions` come from the store and from the comparison. */
 function declare(
   session: ObservedCommandSession,
-  name: string,
-  source: RestoreData,
+  { source, observations, named: { name } }: OpenedSource,
   knownRevisions: readonly number[] = [],
   { authorities, declared: files }: FileComparison = noFiles,
 ): EtcdRestore {
-  if (source.kind === "survivor") return declareRestore(session, name, source);
+  if (source.kind === "survivor") return declareRestore(session.options, observations, name, source);
   const { kind, file, sha256, keys, title: description } = source;
   const snapshot = { kind, file, sha256, description, revision: keys.revision, authorities: [...authorities] };
   const aboveRevision = Math.max(0, ...knownRevisions);
-  return declareRestore(session, name, { ...snapshot, aboveRevision, ...(files && { files }) });
+  return declareRestore(session.options, observations, name, { ...snapshot, aboveRevision, ...(files && { files }) });
 }

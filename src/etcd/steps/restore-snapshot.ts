@@ -47,7 +47,7 @@ export function restoreSnapshot(planning: Planning, node: string, name: string, 
 type EtcdRestoreSnapshotStep = ReturnType<typeof restoreSnapshot>;
 
 /** Added to the restored revision, so that it exceeds any revision that a watcher has seen. Source: etcd docs, disaster recovery. */
-const revisionBump = 1_000_000_000;
+export const revisionBump = 1_000_000_000;
 
 /** Returns the bump for a step. A snapshot from before an earlier restore must also make up for the bump of that restore. */
 function bumpOf({ revisionsBehind = 0 }: RestoredSnapshot): number {

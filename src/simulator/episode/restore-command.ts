@@ -105,7 +105,11 @@ function prepare(site: Site, options: RestoreOptions, consents: CommandConsents,
   if (naming.kind === "refused") return naming;
   const name = naming.kind === "resumed" ? naming.name : fresh;
   if (source.kind === "survivor")
-    return { world, controlPlane: withRestore(declared, declareRestore(session, name, source)), request: "data" };
+    return {
+      world,
+      controlPlane: withRestore(declared, declareRestore(session.options, observations, name, source)),
+      request: "data",
+    };
 
   const { files: mode = "missing", filesOnly = false } = options;
   const { backup: opened, ...snapshot } = source;
@@ -113,7 +117,11 @@ function prepare(site: Site, options: RestoreOptions, consents: CommandConsents,
   const cas = Object.values(backup?.archives ?? {}).flatMap(({ certificates }) => certificates.authorities);
   const authorities = [...new Set(cas.flatMap(({ fingerprints }) => fingerprints))];
   const stored = Math.max(0, ...(world.backups ?? []).map(({ record }) => record.revision));
-  const restore = declareRestore(session, name, { ...snapshot, authorities, aboveRevision: stored });
+  const restore = declareRestore(session.options, observations, name, {
+    ...snapshot,
+    authorities,
+    aboveRevision: stored,
+  });
   const isResuming =
     ["finish", "go-back"].includes(options.source.kind) && !hasRestoredData({ ...etcd, restore }, views);
   const behind = isResuming ? refuseBehindBackup(stored, observations) : undefined;

@@ -131,6 +131,20 @@ echo SITE_KEY=/opt/site/etcd.key >/opt/site/etcd.env; echo key >/opt/site/etcd.k
     ]);
   });
 
+  it("leaves out the member that it would use if a value on its disk differs from the majority's", async () => {
+    const { source } = await createRecord(project);
+    const changed = lab.hosts.find(({ name }) => name === source);
+    const replace = async (from: string, to: string) => {
+      await changed.run(
+        `systemctl stop etcd; sed -i s/${from}/${to}/g /var/lib/etcd/member/snap/db; systemctl start etcd`,
+      );
+      await lab.waitHealthy();
+    };
+    await replace("value-of-100", "VALUE-OF-100");
+    expect((await createRecord(project)).source).not.to.equal(source);
+    await replace("VALUE-OF-100", "value-of-100");
+  });
+
   it("stores an incomplete backup without one node, and refuses without two", async () => {
     await lab.hosts[2]?.powerOff();
     const { missingNodes, findings } = await createRecord(project, 2);

@@ -5,12 +5,13 @@ import { acceptRisks, advice, quorate } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import { kindOfId } from "../../../core/consent/ids";
 import type { Risk } from "../../../core/consent/risk";
-import { type EtcdNodeView, observedViews } from "../../../etcd/assessment";
+import { observedViews } from "../../../etcd/assessment";
 import type { EtcdDeclaration, EtcdRestore } from "../../../etcd/declaration";
 import { revisionHeldBy } from "../../../etcd/observation";
 import { heldClusters } from "../../../etcd/plan/assess/cluster-identity";
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { hasUsableData } from "../../../etcd/plan/restore/held-data";
+import { revisionBump } from "../../../etcd/steps/restore-snapshot";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { RestoreRecord } from "../../../nodes/restore-record";
 import type { Blocker } from "../../control-plane-plan";
@@ -84,14 +85,22 @@ function hasSource({ source }: RestoreRecord, given: SourceKey): boolean {
 
 /** Returns the restore to declare for one run. The nodes' revisions are added to the source's `aboveRevision`. */
 export function declareRestore(
-  { views, options }: { readonly views: readonly EtcdNodeView[]; readonly options: CommandOptions },
+  options: CommandOptions,
+  observations: readonly NodeObservation[],
   name: string,
   source: Survivor | Snapshot,
 ): EtcdRestore {
   const named = { name, ...(options.otherCluster === true && { otherCluster: true }) };
   if (source.kind === "survivor") return { ...named, source: { kind: "survivor", node: source.node } };
-  const observed = observedViews(views);
-  const aboveRevision = Math.max(source.aboveRevision ?? 0, ...observed.map(({ etcd }) => revisionHeldBy(etcd) ?? 0));
+  const observed = observedViews(observations.map(viewOf));
+  const known = Math.max(source.aboveRevision ?? 0, ...observed.map(({ etcd }) => revisionHeldBy(etcd) ?? 0));
+  const record = findRestoreRecord(observations);
+  // Someone may have started the data of an earlier attempt by hand, and have lost it since. Its revisions must not be used again.
+  const mayHaveServed =
+    record?.name === name &&
+    record.phase !== "preparing" &&
+    observed.every(({ etcd }) => !hasUsableData(etcd) && !etcd.service.isPaused);
+  const aboveRevision = mayHaveServed ? Math.max(known, record.revision, source.revision) + revisionBump : known;
   const rollBack = options.rollBack === true && { replacesClusters: heldClusters(observed).toSorted() };
   return { ...named, source: { ...source, aboveRevision, ...rollBack } };
 }
