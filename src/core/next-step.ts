@@ -34,6 +34,8 @@ export interface Situation {
 
 const stages = [
   "other-run",
+  // The advice for an unfinished restore is the command that has just been refused.
+  "refused-restore",
   "unfinished-restore",
   "machines",
   "data-and-keys",
@@ -59,6 +61,8 @@ const machineCodes = ["agents-silent", "director-certificate-expired", "zone-dow
 
 const dataCodes = ["node-reset", "etcd-quorum-lost", "etcd-forked", "etcd-revision-went-back", "etcd-restore-source"];
 
+const restoreCodes = ["restore-not-needed", "etcd-restore-source"];
+
 /** The refusals about the cluster's CAs and keys. */
 export const keyCodes = ["certificates-ca-replaced", "certificates-disputed", "certificates-lost", "key-file-lost"];
 
@@ -77,9 +81,11 @@ const vagueCodes = [
 /** Returns undefined if nothing needs to be done, or no step is known. */
 export function chooseNextStep({ blockers, findings, repair, hasUnfinishedRestore }: Situation): NextStep | undefined {
   const steps: (readonly [Stage, NextStep])[] = [];
+  const isUnfinished = findings.some(({ code }) => code === unfinishedRestoreCode);
   for (const blocker of blockers) {
     const { reason: code, where, nextStep, nextActions } = blocker;
-    steps.push([stageOfRefusal(blocker), { code, where, nextStep, ...knownFields({ nextActions }) }]);
+    const stage = isUnfinished && restoreCodes.includes(code) ? "refused-restore" : stageOfRefusal(blocker);
+    steps.push([stage, { code, where, nextStep, ...knownFields({ nextActions }) }]);
   }
   if (repair !== undefined) steps.push(["repair", { nextStep: repair }]);
   for (const finding of findings) {

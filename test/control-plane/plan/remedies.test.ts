@@ -141,6 +141,13 @@ describe("the step to take first", () => {
       }
   });
 
+  it("is a refused restore's own next step, and not the same command again", () => {
+    const findings = [{ severity: "fault", code: "restore-unfinished", where: "etcd", nextStep: "finish" }];
+    const codeWith = (reason: string) => chooseNextStep({ ...refusal(reason), findings }).code;
+    const reasons = ["restore-not-needed", "etcd-restore-source"];
+    expect([...reasons, "etcd-forked"].map(codeWith)).to.deep.equal([...reasons, "restore-unfinished"]);
+  });
+
   it("is never `up` during an unfinished restore", () => {
     const { nextActions } = chooseNextStep({ blockers: [], findings: [], repair: "up", hasUnfinishedRestore: true });
     expect(nextActions).to.deep.equal([{ kind: "investigate" }]);
