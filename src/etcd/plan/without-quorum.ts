@@ -117,9 +117,8 @@ function isolatedMajority(planning: Planning, restore: EtcdRestore): readonly Et
   const later = onceStopped(planning, serving);
   const { clusterState: state } = later.assessment;
   if (state.kind !== "quorum-lost" || !state.canBeStarted || !mustStartFirst(later, state, restore)) return [];
-  return startIntactMembers(later, state.wholeNodes ?? []).blockers.filter(
-    ({ reason }) => reason === "etcd-member-isolated",
-  );
+  const isolated = memberBlockers(later, ["isolated"]);
+  return isolated.length >= (state.votesNeeded ?? Infinity) ? isolated : [];
 }
 
 function planLost(planning: Planning, state: LostQuorum): MembersPlan {

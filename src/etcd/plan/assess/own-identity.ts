@@ -11,6 +11,7 @@ import {
   type ObservedView,
   observedViews,
 } from "../../assessment";
+import { restoreFileName } from "../../cluster-id";
 import type { EtcdDeclaration } from "../../declaration";
 import { isCaRole } from "../../declared-fields";
 import { type CopyIdentity, type Generation, generationsOf, type Identity, ownershipOf } from "../../identity";
@@ -25,7 +26,7 @@ type Recorded = Omit<EtcdHistory, "backups">;
 interface Facts {
   readonly etcd: EtcdDeclaration;
   readonly views: readonly EtcdNodeView[];
-  readonly history: Recorded;
+  readonly history: Recorded & Partial<Pick<EtcdHistory, "backups">>;
 }
 
 /** Bounds the stack's state. Each replaced member adds two marks, and each restore a generation. */
@@ -51,11 +52,18 @@ export function ownIdentity({ etcd, views, history: given }: Facts): Identity {
   const isEmptied = servingClusters(etcd, observed).some(
     (quorum) => whyEmptied({ etcd, views: observed, history: { ...history, backups: [] } }, quorum) !== undefined,
   );
-  const uids = new Set(holders.flatMap((view) => view.etcd.kubeSystem?.uid ?? []));
+  const uids = new Set(holders.flatMap((view) => view.etcd.kubeSystem?.uid ?? savedUid(etcd, view, given) ?? []));
   const [clusterId, ...otherIds] = new Set(holders.flatMap((view) => clusterHeldBy(view.etcd) ?? []));
   if (isEmptied || uids.size > 1 || clusterId === undefined || otherIds.length > 0)
     return { uid: undefined, caKeyIds, generations: [], isRecorded };
   return { uid: [...uids][0], caKeyIds, generations: [{ clusterId, ...ageOf(holders) }], isRecorded };
+}
+
+/** A stopped member shows no UID, but the snapshot that the running restore has saved from it does. */
+function savedUid({ restore }: EtcdDeclaration, { node, etcd }: ObservedView, { backups = [] }: Facts["history"]) {
+  if (restore?.source.kind !== "survivor" || restore.source.node !== node) return undefined;
+  const saved = answered(etcd.snapshots)?.files.find(({ path }) => path.endsWith(`/${restoreFileName(restore)}`));
+  return backups.find(({ sha256 }) => sha256 === saved?.sha256)?.identity?.kubeSystem?.uid;
 }
 
 function holdsData(etcd: EtcdObservation): boolean {
