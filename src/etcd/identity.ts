@@ -40,6 +40,8 @@ export interface Identity {
   readonly generations: readonly Generation[];
   /** True if `generations` comes from the stack's state. */
   readonly isRecorded: boolean;
+  /** True if the cluster is known to have no kube-system. */
+  readonly hasNoUid?: boolean;
 }
 
 export type Ownership = { readonly kind: "own" | "unknown" } | { readonly kind: "foreign"; readonly evidence: string };
@@ -103,5 +105,6 @@ export function ownershipOf(copy: CopyIdentity, cluster: Identity): Ownership {
   if (hasOtherId && generations[0]?.startedEmpty === true && (isRecorded || copy.startedEmpty === true))
     return foreign("this cluster has never had its cluster ID");
   const hasSameId = copy.clusterId !== undefined && (matching?.length ?? 0) > 0;
-  return { kind: hasSameId && marks.length === 0 ? "own" : "unknown" };
+  const mayBeOwn = found === undefined || cluster.hasNoUid !== true;
+  return { kind: hasSameId && marks.length === 0 && mayBeOwn ? "own" : "unknown" };
 }

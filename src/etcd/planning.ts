@@ -54,6 +54,8 @@ export interface EtcdPlanInput {
   /** Absent if no node is retired (marked for removal in `etcd.retired`). */
   readonly retirement?: Retirement | undefined;
   readonly separateWriters?: readonly SeparateWriters[];
+  /** The nodes whose API server must not start while a restore replaces its keys, even if it is between two attempts now. */
+  readonly rekeyedWriters?: readonly string[];
   /** Node -> why no step's script can run on it. */
   readonly hostObstacles?: Readonly<Record<string, readonly EtcdObstacle[]>>;
 }

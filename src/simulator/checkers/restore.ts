@@ -2,7 +2,7 @@
 
 import type { Step } from "../../control-plane/step";
 import { type EtcdWorld, hasProcess, memberData, worldNodes } from "../../etcd/world/etcd-world";
-import { hasQuorum, votingNodes } from "../../etcd/world/raft";
+import { hasQuorum, pairOf, votingNodes } from "../../etcd/world/raft";
 import type { Site } from "../episode/site";
 import type { AppliedEffect } from "../script";
 import type { Violation } from "./violation";
@@ -94,6 +94,12 @@ export class RestoreWatch {
     if (this.firstChange === undefined || refusals.length === 0) return [];
     // Nothing shows in advance that etcd will exit at its next start.
     if (worldNodes(start).some(({ startError }) => startError !== undefined)) return [];
+    // Nor does anything show a cut link to a member that is down.
+    const down = worldNodes(start).filter((node) => !hasProcess(node));
+    const isHidden = down.some((own) =>
+      worldNodes(start).some(({ name }) => start.cuts.includes(pairOf(own.name, name))),
+    );
+    if (isHidden && refusals.every((reason) => reason === "etcd-timeout")) return [];
     if (worldNodes(ended).some((node) => hasQuorum(ended, memberData(node)?.group ?? ""))) return [];
     const text = `the restore was refused (${[...new Set(refusals)].join(", ")}) after ${this.firstChange}`;
     return [{ checker: "end-known", text }];

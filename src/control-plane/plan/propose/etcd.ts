@@ -22,12 +22,15 @@ import { podNameOf } from "../../../etcd/runners";
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../../../nodes/drift";
 import { stepObstacles } from "../../../nodes/host-obstacles";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
+import { manifestOf } from "../../../nodes/plan/drift";
 import { summarizeChanges } from "../../../nodes/plan/pod-diff";
+import { replacesLoadedKey } from "../../backup-files";
 import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { isAboutServer, isWaitForServer, type Step } from "../../step";
 import { insertPauses } from "../boot/order";
 import { consentsOf } from "../consents";
+import type { History } from "../history";
 import { findRestoreRecord } from "../restore/unfinished";
 import { restoresApiServer } from "./harmless-steps";
 import { isRestartPending } from "./member-manifest";
@@ -118,7 +121,7 @@ const statesWithoutData: readonly AssessedMember["state"][] = [
 export function etcdInputOf(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
-  history: EtcdHistory,
+  history: EtcdHistory & Pick<History, "backupFiles">,
   driftsOn: (node: string) => readonly NodeDrift[],
 ): EtcdPlanInput | undefined {
   const { etcd } = controlPlane;
@@ -141,6 +144,7 @@ export function etcdInputOf(
     views,
     retirement: retirementOf(controlPlane, observations),
     separateWriters: findSeparateWriters(controlPlane.nodes, etcd, observations),
+    rekeyedWriters: findRekeyedWriters(observations, history),
     hostObstacles: Object.fromEntries(
       observations
         .filter((observation) => observation.kind === "observed")
@@ -214,4 +218,17 @@ function needsVote({ etcd, observations, plan: { assessment } }: EtcdGuard, plan
   if (podNameOf(etcd.runner) === undefined || assessment.quorum === undefined) return false;
   const member = assessment.members.find(({ node }) => node === step.node);
   return member !== undefined && member.entry?.isLearner !== false && restoresApiServer(step, plan, observations);
+}
+
+function findRekeyedWriters(
+  observations: readonly NodeObservation[],
+  { backupFiles }: Pick<History, "backupFiles">,
+): readonly string[] {
+  const rekeyed = (backupFiles?.nodes ?? []).filter((own) => own.delivery !== undefined && replacesLoadedKey(own));
+  return rekeyed
+    .map(({ node }) => node)
+    .filter((name) => {
+      const node = observedNode(observations, name);
+      return node !== undefined && manifestOf(node, "kube-apiserver") !== undefined;
+    });
 }

@@ -46,17 +46,24 @@ export function ownIdentity({ etcd, views, history: given }: Facts): Identity {
         ? withDeclaredIdentity<Recorded>(etcd, { lastRevision: undefined })
         : undefined;
     const earlier = (declared ? recordedGenerations(declared) : []).map(({ startedEmpty: _, ...first }) => first);
-    return { uid: history.lastKubeSystem, caKeyIds, generations: [...earlier, ...known], isRecorded };
+    const uid = history.lastKubeSystem;
+    // Every release that records the generations records the UID too.
+    const hasNoUid = uid === undefined && history.generations !== undefined && uidsOn(etcd, observed, given).size === 0;
+    return { uid, caKeyIds, generations: [...earlier, ...known], isRecorded, ...(hasNoUid && { hasNoUid }) };
   }
   const holders = observed.filter(({ etcd: seen }) => holdsData(seen));
   const isEmptied = servingClusters(etcd, observed).some(
     (quorum) => whyEmptied({ etcd, views: observed, history: { ...history, backups: [] } }, quorum) !== undefined,
   );
-  const uids = new Set(holders.flatMap((view) => view.etcd.kubeSystem?.uid ?? savedUid(etcd, view, given) ?? []));
+  const uids = uidsOn(etcd, holders, given);
   const [clusterId, ...otherIds] = new Set(holders.flatMap((view) => clusterHeldBy(view.etcd) ?? []));
   if (isEmptied || uids.size > 1 || clusterId === undefined || otherIds.length > 0)
     return { uid: undefined, caKeyIds, generations: [], isRecorded };
   return { uid: [...uids][0], caKeyIds, generations: [{ clusterId, ...ageOf(holders) }], isRecorded };
+}
+
+function uidsOn(etcd: EtcdDeclaration, views: readonly ObservedView[], history: Facts["history"]): ReadonlySet<string> {
+  return new Set(views.flatMap((view) => view.etcd.kubeSystem?.uid ?? savedUid(etcd, view, history) ?? []));
 }
 
 /** A stopped member shows no UID, but the snapshot that the running restore has saved from it does. */

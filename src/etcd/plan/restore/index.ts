@@ -76,7 +76,9 @@ function fullDiskBlockers(planning: Planning, goal: RestoreGoal): readonly EtcdB
 
 export function stopAllWriters(planning: Planning): readonly EtcdStep[] {
   const isWriting = (node: string) => etcdOf(planning, node)?.writers.some((writer) => writer.isRunning) === true;
-  const members = planning.settings.filter(({ node }) => isWriting(node));
+  const members = planning.settings.filter(
+    ({ node }) => isWriting(node) || planning.input.rekeyedWriters?.includes(node),
+  );
   const separate = planning.input.separateWriters?.filter(({ isReachable }) => isReachable) ?? [];
   return [...members, ...separate].map(({ node }) => stopWriters(planning, node));
 }
