@@ -2,7 +2,7 @@
 
 import * as path from "node:path";
 import { z } from "zod";
-import { allowRollbackSchema, repairsOnlySchema } from "../src/nodes/live-change";
+import { allowRollbackSchema, repairsOnlySchema, revertWorkingChangesSchema } from "../src/nodes/live-change";
 import { isControlPlaneRole, roleSchema, servicesOfRole } from "../src/nodes/role";
 import { ControlPlane, type ControlPlaneNodeArgs, type NodeValues } from "../src/resources";
 import { loadBalancersOf, readNodeFiles, warnOfPlainCredentials } from "./files";
@@ -91,6 +91,7 @@ export const kubeadmConfig = z.strictObject({
   certificates: certificatesConfig.optional(),
   allowRollback: allowRollbackSchema,
   repairsOnly: repairsOnlySchema,
+  revertWorkingChanges: revertWorkingChangesSchema,
   ...controlPlaneConfig,
 });
 

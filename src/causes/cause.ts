@@ -4,6 +4,7 @@
 import type { Advice } from "../core/advice";
 import type { Explanation } from "../core/blocker";
 import type { Finding } from "../core/finding";
+import type { Blame } from "./blame";
 import type { NodeFacts } from "./node-facts";
 
 /** The finding that a cause returns. `findCauses` adds the node, the severity and the code; `kind` defaults to the code. */
@@ -13,6 +14,8 @@ export type CauseFinding = Pick<Finding, "cause" | "path" | "variant" | "evidenc
   readonly about: string;
   /** Other components that fail because of it, and do not depend on the first. */
   readonly alsoAbout?: readonly string[];
+  /** The settings that are known to be wrong. `up` reverts them without consent. */
+  readonly blames?: readonly Blame[] | undefined;
   /** The next safe step, with its command. */
   readonly nextStep: Advice;
 };

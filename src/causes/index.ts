@@ -7,8 +7,10 @@ import { resolveMember } from "../etcd/settings";
 import { clusterNoteKinds } from "../nodes/api/checks";
 import { findCrashingPods } from "../nodes/api/pending";
 import { type NodeObservation, type ObservedNode, observedNode } from "../nodes/observation";
+import { type Blame, blamesIn } from "./blame";
 import type { Cause } from "./cause";
 import { distanceTo } from "./dependencies";
+import { decidingErrorsOf } from "./errors/deciding-errors";
 import { etcdCauses } from "./etcd";
 import { isOnlyMember } from "./etcd/member";
 import { componentOf, type FoundCause, groupUnderCauses } from "./grouping";
@@ -29,12 +31,17 @@ export const causes: readonly Cause[] = [...nodeCauses, ...etcdCauses, ...reques
  * diagnostics in the observations (logs, disk space and so on). Without diagnostics, the symptoms are returned unchanged.
  * Passwords are masked.
  */
-export function findCauses(
+export function findCauses(...evidence: Parameters<typeof diagnose>): readonly Finding[] {
+  return diagnose(...evidence).findings;
+}
+
+/** Also returns the settings that the causes and the programs' deciding errors blame. */
+export function diagnose(
   observations: readonly NodeObservation[],
   symptoms: readonly Finding[],
   manifestDirectory: string,
   etcd?: EtcdDeclaration,
-): readonly Finding[] {
+): { readonly findings: readonly Finding[]; readonly blames: readonly (Blame & { readonly of: string })[] } {
   const observed = observations.flatMap(({ node }) => observedNode(observations, node) ?? []);
   const faultyComponents = (node: ObservedNode) =>
     new Set([
@@ -53,7 +60,8 @@ export function findCauses(
     const explainsQuorum = (about: string) => distanceTo("etcd", about) !== undefined && isOnlyMember(node, peers);
     const all = causes.flatMap(({ code, find }) => {
       try {
-        return find(node, peers).map(({ kind = code, cause, alsoAbout = [], ...details }) => ({
+        return find(node, peers).map(({ kind = code, cause, alsoAbout = [], blames = [], ...details }) => ({
+          blames: blames.map((blame) => ({ of: details.about, ...blame })),
           finding: fault(kind, node.node, cause, { ...details, code }),
           components: [details.about, ...alsoAbout, ...(explainsQuorum(details.about) ? ["quorum"] : [])],
         }));
@@ -73,7 +81,16 @@ export function findCauses(
     return all.filter((found, index) => !isRedundant(found, all.slice(0, index), node));
   });
   const findings = [...mergeClusterWide(groupUnderCauses(found, symptoms, nodes)), ...failures];
-  return findings.map(findingWithoutPasswords);
+  const ofErrors = () =>
+    nodes
+      .flatMap(decidingErrorsOf)
+      .flatMap(({ about, error }) => blamesIn(error).map((own) => ({ of: about, ...own })));
+  return {
+    findings: findings.map(findingWithoutPasswords),
+    get blames() {
+      return [...found.flatMap(({ blames }) => blames), ...ofErrors()];
+    },
+  };
 }
 
 function isOneOf(list: readonly Cause[], { code }: Finding): boolean {

@@ -43,7 +43,8 @@ export const controlPlaneReasons = {
   },
   "node-locked": {
     meaning: "Another run holds the node's lock, so this run changes no node.",
-    cause: "Another operator is changing the cluster, or the last script of an interrupted run is still running.",
+    cause:
+      "Another operator is changing the cluster, the last script of an interrupted run is still running, or kubeadm or a package manager is changing the node.",
     act: "Wait for that run or script to finish, which releases the lock. The message shows who holds the lock.",
   },
   "run-overtaken": {

@@ -8,7 +8,7 @@ import { defaultProbeTimeoutSeconds, probeTimeoutSchema } from "../core/probe-ti
 import { isValidPath } from "../core/property-path";
 import { etcdDeclarationSchema } from "../etcd/declaration";
 import { type AccessDeclaration, nodeSchema } from "../nodes/declaration";
-import { allowRollbackSchema, repairsOnlySchema } from "../nodes/live-change";
+import { allowRollbackSchema, repairsOnlySchema, revertWorkingChangesSchema } from "../nodes/live-change";
 import { absolutePath, objectName } from "../nodes/names";
 import { backupPolicySchema } from "./backup-policy";
 import { findPathMistake } from "./file-declarations";
@@ -45,6 +45,7 @@ export const controlPlaneSchema = z
       .default(false)
       .describe("Allow etcd steps while more than one node is down, as long as etcd has quorum."),
     repairsOnly: repairsOnlySchema,
+    revertWorkingChanges: revertWorkingChangesSchema,
     accept: acceptSchema,
     allowRollback: allowRollbackSchema,
     ignoreChanges: z

@@ -72,6 +72,10 @@ export const storageFields = {
     .array(z.string())
     .optional()
     .describe("Other paths in a stopped member's definition that hold no etcd data. Any other path is unknown."),
+  divergedPaths: z
+    .array(z.string())
+    .optional()
+    .describe("Other member directories in etcd's definition whose log lacks the last entries of this one."),
   unmountedPaths: z
     .array(z.string())
     .optional()

@@ -17,7 +17,7 @@ export const changeReasons = {
   "etcd-data-moved": {
     meaning:
       "etcd last used another directory than its declared manifest names. The manifest is not written; other repairs continue.",
-    cause: "The data was moved, for example to a faster disk, and the declaration was not updated.",
+    cause: "The data was moved, for example to a faster disk, and the declaration was not updated. Or an upgrade has pointed etcd at an older copy, which the next step then says.",
     act: "Declare the directory that etcd uses, and run `quorate capture --update`. If the declared directory has the right data, accept the risk that the message names.",
     avoid: "Do not start etcd on the old copy. It looks healthy, and lacks every write since the move.",
   },
@@ -47,7 +47,7 @@ export const changeReasons = {
   },
   "revert-needs-consent": {
     meaning:
-      "A manifest or file differs from the declaration, and no error names the difference. Reverting it may weaken access control or auditing, end running pods, or have an effect that `up` cannot check. It is kept; other repairs continue.",
+      "A manifest or file differs from the declaration in a setting that is not ordinary and that no error rejects. The change may be deliberate, and `up` cannot check what depends on it. It is kept; other repairs continue.",
     cause: "Someone changed the node and did not run `quorate capture --update`, or the project is an outdated copy.",
     act: `${updateOrConsent} To repair only the faults, run \`quorate up --repairs-only\`.`,
   },

@@ -55,6 +55,13 @@ export const repairsOnlySchema = z
   .optional()
   .describe("Repair the faults, and leave edits and working changes as they are on the nodes. Default: false.");
 
+export const revertWorkingChangesSchema = z
+  .boolean()
+  .optional()
+  .describe(
+    "Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false.",
+  );
+
 export type Rollback = Readonly<z.infer<typeof rollbackSchema>>;
 
 /** Returns the `from` for a file that may hold a credential. It is printed and committed, so it names the time of the last change. */

@@ -69,7 +69,9 @@ const hostSchema = z.object({
   lock: z
     .object({ holder: z.string(), host: z.string(), since: z.string(), step: z.string() })
     .optional()
-    .describe("The operator who is currently running a step on the node. Absent if the node is not locked."),
+    .describe(
+      "The operator who is running a step on the node, or kubeadm or a package manager that is changing it. Absent if the node is not locked.",
+    ),
 });
 
 const podSchema = z.custom<JsonObject>((v) => typeof v === "object" && v !== null);

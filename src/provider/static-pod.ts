@@ -25,6 +25,7 @@ export const staticPodSchema = z
     ),
     accept: controlPlaneSchema.shape.accept,
     allowRollback: controlPlaneSchema.shape.allowRollback,
+    revertWorkingChanges: controlPlaneSchema.shape.revertWorkingChanges,
     ignoreChanges: controlPlaneSchema.shape.ignoreChanges,
     manifestOwner: nodeSchema.shape.manifestOwner,
     manifestDirectory: controlPlaneSchema.shape.manifestDirectory,

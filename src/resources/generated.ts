@@ -15,6 +15,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "probeTimeoutSeconds",
   "repairSeveral",
   "repairsOnly",
+  "revertWorkingChanges",
   "accept",
   "allowRollback",
   "ignoreChanges",
@@ -58,6 +59,8 @@ export interface ControlPlaneArgs {
   readonly repairSeveral?: pulumi.Input<boolean>;
   /** Repair the faults, and leave edits and working changes as they are on the nodes. Default: false. */
   readonly repairsOnly?: pulumi.Input<boolean>;
+  /** Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false. */
+  readonly revertWorkingChanges?: pulumi.Input<boolean>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
@@ -92,6 +95,8 @@ export interface ControlPlaneOutputs {
   readonly repairSeveral: pulumi.Output<boolean>;
   /** Repair the faults, and leave edits and working changes as they are on the nodes. Default: false. */
   readonly repairsOnly: pulumi.Output<boolean | undefined>;
+  /** Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false. */
+  readonly revertWorkingChanges: pulumi.Output<boolean | undefined>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. An entry with `file` has no `pod`. */
@@ -151,6 +156,7 @@ export class StaticPod extends resourceClass<StaticPodArgs, StaticPodOutputs>("S
   "pod",
   "accept",
   "allowRollback",
+  "revertWorkingChanges",
   "ignoreChanges",
   "manifestOwner",
   "manifestDirectory",
@@ -173,6 +179,8 @@ export interface StaticPodArgs {
   readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
   readonly allowRollback?: pulumi.Input<readonly pulumi.Input<RollbackArgs>[]>;
+  /** Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false. */
+  readonly revertWorkingChanges?: pulumi.Input<boolean>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
   readonly ignoreChanges?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** user:group of the manifests. Default: "root:root". */
@@ -197,6 +205,8 @@ export interface StaticPodOutputs {
   readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. An entry with `file` has no `pod`. */
   readonly allowRollback: pulumi.Output<readonly (pulumi.Unwrap<RollbackArgs> & { readonly pod: string })[] | undefined>;
+  /** Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false. */
+  readonly revertWorkingChanges: pulumi.Output<boolean | undefined>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
   readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** user:group of the manifests. Default: "root:root". */
@@ -722,7 +732,7 @@ export interface ConfigurationFileArgs {
   readonly keepLineEndings?: pulumi.Input<boolean>;
   /** Refuse a text that is not valid in the file's format, such as YAML or TOML. Default: true. */
   readonly checkSyntax?: pulumi.Input<boolean>;
-  /** The file must not exist. A `*` in its name matches every file that is not declared. Default: false. */
+  /** The file must not exist. A `*` in its name matches every file that is not declared; `**` as a directory covers a whole tree. Default: false. */
   readonly absent?: pulumi.Input<boolean>;
   /** The program that rewrites the file before its readers start. Valid content that they run with is then no drift. Default: none. */
   readonly writtenBy?: pulumi.Input<string>;

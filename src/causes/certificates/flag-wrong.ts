@@ -61,6 +61,7 @@ export const certificateFlagWrong: Cause = {
       about: server.name,
       alsoAbout: rejected.map(({ about }) => about),
       cause: `--${flag} of ${server.name} is ${path} instead of ${expected}, so certificates are rejected`,
+      blames: [{ settings: [`--${flag}`] }],
       evidence: rejected.map((use) => `${use.path} is not signed by ${use.authority?.path}`)[0],
       nextStep: `set --${flag}=${expected} in ${server.fileName}${expected.endsWith("ca.crt") ? "" : `, and its key to ${expected.replace(/crt$/, "key")}`}`,
     })),

@@ -1,5 +1,6 @@
 // Detects a missing or invalid kubelet configuration.
 
+import { blamesIn } from "../blame";
 import type { Cause } from "../cause";
 import { settingsIn } from "../errors/setting-rejected";
 import { cgroupV1Refusal } from "../host/cgroup-v1";
@@ -50,6 +51,7 @@ function finding(file: string, error: string, evidence: string, repair: string) 
   return {
     about: "kubelet",
     cause: `the kubelet cannot load its configuration${file}: ${error.replaceAll('\\"', '"').slice(0, 300)}`,
+    blames: blamesIn(evidence),
     evidence,
     nextStep: `${repair}, then run \`systemctl restart kubelet\``,
   };

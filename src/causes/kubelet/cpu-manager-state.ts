@@ -2,6 +2,7 @@
 
 import { basename } from "node:path";
 import { quoteWord } from "../../core/quote";
+import { blamesIn } from "../blame";
 import type { Cause } from "../cause";
 import { matchUnitErrors } from "../log-search";
 
@@ -28,6 +29,7 @@ export const cpuManagerState: Cause = {
         // Without these, the error may be about a setting or about another checkpoint.
         ...((manager !== undefined || path !== usual) && /checkpoint|state/.test(match.input) && { path }),
         cause: `the kubelet cannot start because ${basename(path)} is outdated or damaged: ${match[1]?.slice(0, 200)}`,
+        blames: blamesIn(match.input),
         evidence: line,
         nextStep: `run \`mv ${quoteWord(path)} /root/ && systemctl restart kubelet\``,
       };

@@ -34,6 +34,7 @@ export const kubeletDropInMissing: Cause = {
       {
         about: "kubelet",
         cause: `the kubelet is started without ${missing.join(" and ")}: kubeadm's drop-in 10-kubeadm.conf is missing or overridden`,
+        blames: [...missing, "ExecStart"].map((name) => ({ settings: [name] })),
         nextStep:
           "check `systemctl cat kubelet`; reinstall the kubeadm package to restore kubelet.service.d/10-kubeadm.conf, or remove the drop-in that overrides it; then run `systemctl daemon-reload && systemctl restart kubelet`",
       },

@@ -1,6 +1,7 @@
 // Detects an unknown kubelet flag.
 
 import { quoteWord } from "../../core/quote";
+import { blamesIn } from "../blame";
 import type { Cause } from "../cause";
 import { matchUnitErrors } from "../log-search";
 
@@ -18,6 +19,7 @@ export const kubeletFlagUnknown: Cause = {
       ({ match, line }) => ({
         about: "kubelet",
         cause: `the kubelet cannot start: unknown flag ${match[1]}`,
+        blames: blamesIn(line),
         evidence: line,
         nextStep: `find the flag with \`grep -rn -- ${quoteWord(match[1] ?? "")} /var/lib/kubelet/kubeadm-flags.env /etc/default /etc/sysconfig /etc/systemd/system\`, remove it, then run \`systemctl restart kubelet\``,
       }),

@@ -36,6 +36,7 @@ export const hostnameChanged: Cause = {
       {
         about: "kubelet",
         cause: `the kubelet runs as node ${used}, but its certificate is for ${certified}: ${override ? "--hostname-override" : "the host name"} has changed`,
+        blames: [{ settings: ["--hostname-override"] }],
         evidence: logged?.line,
         nextStep: override
           ? `set --hostname-override to ${certified} in the kubelet's flags, then run \`systemctl daemon-reload && systemctl restart kubelet\``

@@ -26,6 +26,7 @@ export const runtimeElsewhere: Cause = {
         {
           about: "kubelet",
           cause: `the kubelet connects to ${match[1]}, but the container runtime listens on ${sockets.join(", ")}`,
+          blames: [{ value: match[1], isOfNode: true }],
           evidence: line,
           nextStep:
             "fix containerRuntimeEndpoint (or --container-runtime-endpoint), then run `systemctl restart kubelet`",

@@ -25,6 +25,7 @@ export const staticPodPath: Cause = {
           path === ""
             ? `the kubelet does not read any manifest directory: staticPodPath is not set in ${configPath}`
             : `the kubelet reads manifests from ${path}, but they are in ${wanted}`,
+        blames: [{ settings: ["staticPodPath"] }],
         evidence: `${configPath}: staticPodPath: ${path === "" ? "(not set)" : path}`,
         nextStep: `set \`staticPodPath: ${wanted}\` in ${configPath}, then run \`systemctl restart kubelet\``,
       },

@@ -41,6 +41,7 @@ export const unitProgramMissing: Cause = {
           about,
           path: lacksMode ? program : undefined,
           cause: `${name} cannot start because ${program} cannot be executed: ${reason}`,
+          blames: [{ value: program, isOfNode: true }],
           evidence: found?.line,
           nextStep: `${repair}; then run \`systemctl daemon-reload && systemctl restart ${quoteWord(name)}\``,
         },

@@ -6,20 +6,27 @@ import { componentOfService } from "../../nodes/declaration";
 import type { Cause, CauseFinding } from "../cause";
 
 /** Sources: systemd src/core/{service,execute,job}.c, systemd.exec(5). */
-const failures: readonly (readonly [line: RegExp, problem: string, repair: string])[] = [
+const failures: readonly (readonly [line: RegExp, problem: string, repair: string, ...keys: string[]])[] = [
   [
     /Failed to load environment files/,
     "a file in its EnvironmentFile setting is missing",
     "restore that file, or put - before its path to make it optional",
+    "EnvironmentFile",
   ],
   [
     /more than one ExecStart/,
     "it has two ExecStart settings",
     "put an empty `ExecStart=` line before the one in the drop-in",
+    "ExecStart",
   ],
   [/Refusing\.|bad unit file setting/, "its unit file is invalid", "correct the setting in the error"],
-  [/Failed at step CHDIR/, "its WorkingDirectory does not exist", "create the directory, or remove the setting"],
-  [/Failed at step (USER|GROUP)/, "its User or Group does not exist", "correct or remove the setting"],
+  [
+    /Failed at step CHDIR/,
+    "its WorkingDirectory does not exist",
+    "create the directory, or remove the setting",
+    "WorkingDirectory",
+  ],
+  [/Failed at step (USER|GROUP)/, "its User or Group does not exist", "correct or remove the setting", "User", "Group"],
   [
     /Failed at step (?!EXEC)\w+/,
     "systemd cannot apply one of its settings",
@@ -46,7 +53,7 @@ export const unitSetupFails: Cause = {
     act: "Read the unit and its drop-ins with `systemctl cat NAME`. Fix the setting, then run `systemctl daemon-reload && systemctl restart NAME`.",
   },
   find: (node) =>
-    (node.clues.units ?? []).flatMap(({ name, state, lines, missingRequirement }) => {
+    (node.clues.units ?? []).flatMap(({ name, state, lines, missingRequirement }): readonly CauseFinding[] => {
       const about = componentOfService(name);
       if (/^(active|logged)/.test(state) || node.isWell(about) || node.hasFaultyDependency(about)) return [];
       if (missingRequirement !== undefined)
@@ -54,11 +61,12 @@ export const unitSetupFails: Cause = {
       // The program logs as soon as it runs, so only later lines can be about a start that did not reach it.
       const since = lines.slice(lines.findLastIndex(({ isFromSystemd }) => isFromSystemd !== true) + 1);
       const recent = /^inactive/.test(state) ? since.map(({ text }) => text) : node.unitErrors(name);
-      for (const [pattern, problem, repair] of failures) {
+      for (const [pattern, problem, repair, ...settings] of failures) {
         const evidence = recent.find((text) => pattern.test(text));
         if (evidence === undefined) continue;
         const nextStep = `read the unit with \`systemctl cat ${quoteWord(name)}\` and ${repair}; then run \`systemctl daemon-reload && systemctl restart ${quoteWord(name)}\``;
-        return [{ about, cause: `systemd cannot start ${name}, because ${problem}`, evidence, nextStep }];
+        const blames = [{ settings, isOfNode: true } as const];
+        return [{ about, cause: `systemd cannot start ${name}, because ${problem}`, evidence, nextStep, blames }];
       }
       return [];
     }),

@@ -4,6 +4,7 @@ import { isIP } from "node:net";
 import { type Advice, advice, inProject, quorate } from "../../core/advice";
 import { quoteWord } from "../../core/quote";
 import { hostOfUrl, includesHost, isLoopbackHost, isWildcardHost, withoutBrackets } from "../../core/url";
+import { blamesIn } from "../blame";
 import type { Cause, CauseFinding } from "../cause";
 import { depthOf } from "../dependencies";
 import { firstMatch, listNames, matchServerErrors } from "../log-search";
@@ -93,6 +94,7 @@ function describe(
   return {
     about: servers[0]?.name ?? "host",
     cause: `${listNames(servers)} ${servers.length > 1 ? "are" : "is"} configured to use ${address}, which this node does not have (it has ${own.slice(0, 4).join(", ")})`,
+    blames: blamesIn(uses[0]?.line ?? ""),
     evidence: uses[0]?.line,
     nextStep: hasMoved(node, peers, address)
       ? moveAdvice(node.node, address, own)

@@ -30,6 +30,7 @@ export const apiDisabled: Cause = {
       {
         about: server.name,
         cause: `--runtime-config turns off ${resource}, which kube-apiserver needs itself`,
+        blames: entries.map((entry) => ({ settings: ["--runtime-config"], value: entry.replace(/=.*/, "") })),
         evidence: found.line,
         nextStep: `remove ${entries.join(" and ")} from --runtime-config in ${server.fileName}`,
       },

@@ -79,6 +79,7 @@ export const configurationFileInvalid: Cause = {
           about: server.name,
           path,
           cause: `${server.name} cannot load ${path} (--${flag}): ${error}`,
+          blames: [{ file: path }, { value: found.path, isOfNode: true }],
           evidence: isSecret ? undefined : line,
           nextStep: advice`${repair}; ${server.name} is then restarted automatically`,
         },

@@ -42,6 +42,7 @@ export const etcdClientSettings: Cause = {
       {
         about,
         cause: `kube-apiserver cannot open a TLS connection to etcd without ${flags}`,
+        blames: missing.map((flag) => ({ settings: [`--${flag}`] })),
         nextStep: `set ${flags} in ${server.fileName}; kubeadm's files are etcd/ca.crt, apiserver-etcd-client.crt and apiserver-etcd-client.key in /etc/kubernetes/pki`,
       },
     ];

@@ -26,6 +26,7 @@ export const etcdElsewhere: Cause = {
       {
         about: server.name,
         cause: `kube-apiserver connects to etcd at ${wrong}, but etcd listens on ${listens.join(", ")}`,
+        blames: [{ value: wrong }],
         nextStep: `fix --etcd-servers in ${server.fileName}, or etcd's --listen-client-urls`,
       },
     ];

@@ -2,6 +2,7 @@
 
 import { type Advice, advice } from "../../core/advice";
 import { inputArguments } from "../../nodes/files/inputs";
+import { blamesIn } from "../blame";
 import type { Cause, CauseFinding } from "../cause";
 import { restoreActions, restoreAdvice } from "../certificates/damaged";
 import { dataDenied } from "../etcd/data-inaccessible";
@@ -77,7 +78,7 @@ function describe(
     nextStep = `let the pod's user read ${place ?? path}, or remove runAsUser from ${server.fileName}`;
   else if (place === path && file !== undefined) nextStep = restoreOrCorrect(place, server);
   const actions = place === path && file?.kind === "missing" && restoreActions(node.node, path);
-  return [{ about: server.name, path: place, cause, evidence: line, nextStep, ...actions }];
+  return [{ about: server.name, path: place, cause, evidence: line, nextStep, blames: blamesIn(line), ...actions }];
 }
 
 function restoreOrCorrect(path: string, { fileName }: ServerFacts): Advice {
@@ -110,6 +111,8 @@ function findUnloggedMissingFiles(node: NodeFacts, reported: ReadonlySet<string>
     if (first === undefined) return [];
     const nextStep = restoreOrCorrect(first, server);
     const cause = `${server.name} needs ${missing.join(", ")}, which ${missing.length === 1 ? "is" : "are"} missing`;
-    return [{ about: server.name, path: first, cause, nextStep, ...restoreActions(node.node, first) }];
+    const lost = paths.filter((path) => missing.includes(server.onHost(path)));
+    const blames = lost.map((value) => ({ value, isOfNode: true }) as const);
+    return [{ about: server.name, path: first, cause, nextStep, blames, ...restoreActions(node.node, first) }];
   });
 }

@@ -1,6 +1,7 @@
 // Detects an unknown flag in a server's manifest.
 
 import { editDistance } from "../../core/edit-distance";
+import { blamesIn } from "../blame";
 import type { Cause } from "../cause";
 import { matchServerErrors } from "../log-search";
 import type { NodeFacts } from "../node-facts";
@@ -23,6 +24,7 @@ export const flagUnknown: Cause = {
       return {
         about: server.name,
         cause: `${server.name} cannot start: unknown flag ${flag}${suggestion === undefined ? "" : ` (did you mean ${suggestion}?)`}`,
+        blames: blamesIn(line),
         evidence: line,
         nextStep: `fix or remove ${flag} in ${server.fileName}`,
       };

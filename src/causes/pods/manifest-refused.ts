@@ -4,6 +4,7 @@ import { advice, quorate } from "../../core/advice";
 import { describeUnreadable } from "../../nodes/drift";
 import { intendedPod, type ManifestContent, valueIn } from "../../nodes/observation";
 import { podName } from "../../nodes/pod";
+import { blamesIn } from "../blame";
 import type { Cause } from "../cause";
 import { errorText } from "../log-search";
 
@@ -33,6 +34,7 @@ export const manifestRefused: Cause = {
         {
           about: name,
           cause,
+          blames: blamesIn(logLine ?? ""),
           evidence: logLine,
           nextStep: /static pods may not reference/.test(why)
             ? `remove that reference from ${fileName}, and give the pod its data in a hostPath volume`

@@ -1,5 +1,6 @@
 // Detects a pod that the kubelet does not admit.
 
+import { blamesIn } from "../blame";
 import type { Cause } from "../cause";
 import { matchServerErrors } from "../log-search";
 
@@ -28,6 +29,7 @@ export const podRefused: Cause = {
       return {
         about: server.name,
         cause: `the kubelet rejected ${server.name}: ${reason ?? "the node lacks the requested resources"}`,
+        blames: blamesIn(line),
         evidence: line,
         nextStep:
           repair === undefined

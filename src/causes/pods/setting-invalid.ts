@@ -1,5 +1,6 @@
 // Detects a setting that a program rejects at startup.
 
+import { blamesIn } from "../blame";
 import type { Cause } from "../cause";
 import { errorText, firstMatch } from "../log-search";
 import type { ServerFacts } from "../node-facts";
@@ -52,6 +53,7 @@ export const settingInvalid: Cause = {
         {
           about: server.name,
           cause: `${server.name} has an invalid setting: ${found.error}`,
+          blames: blamesIn(found.line),
           evidence: found.line,
           nextStep: `fix that value in ${server.fileName}`,
         },

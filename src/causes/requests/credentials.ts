@@ -114,7 +114,11 @@ export const permissionDenied: Cause = {
     const [first] = denied;
     if (first === undefined) return [];
     const cause = `the API server denies the requests of ${denied.map(({ client }) => client).join(", ")}`;
-    return [{ ...aboutClients(denied), cause, evidence: first.text, nextStep: permissionAdvice(node, first) }];
+    // Without the Node authorizer, no kubelet may do its work.
+    const lacksNode =
+      first.client === "kubelet" && node.server("kube-apiserver")?.flag("authorization-mode") === "RBAC";
+    const blames = lacksNode ? [{ of: "kube-apiserver", settings: ["--authorization-mode"] }] : [];
+    return [{ ...aboutClients(denied), cause, evidence: first.text, nextStep: permissionAdvice(node, first), blames }];
   },
 };
 

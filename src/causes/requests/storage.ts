@@ -28,6 +28,7 @@ export const encryptionKeyMissing: Cause = {
         return {
           about,
           cause: `etcd holds encrypted data, but kube-apiserver runs without --${encryptionFlag}`,
+          blames: [{ settings: [`--${encryptionFlag}`] }],
           evidence: text,
           nextStep: `put the flag and its volume back in ${server?.fileName}, from ${source}; delete nothing`,
         };

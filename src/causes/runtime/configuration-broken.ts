@@ -1,6 +1,7 @@
 // Detects an invalid container runtime configuration.
 
 import { quoteWord } from "../../core/quote";
+import { blamesIn } from "../blame";
 import type { Cause } from "../cause";
 import { errorText, matchRuntimeError } from "../log-search";
 
@@ -41,6 +42,7 @@ export const runtimeConfigurationBroken: Cause = {
         {
           about: "runtime",
           cause: `${unit} cannot load its configuration: ${error}`,
+          blames: [...blamesIn(line), { file: path }],
           evidence: line.slice(0, 600),
           nextStep: `fix that error in ${path}, then run \`systemctl restart ${quoteWord(unit)}\`; existing containers keep running`,
         },

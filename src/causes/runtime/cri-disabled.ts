@@ -1,5 +1,6 @@
 // Detects containerd running without its CRI plugin, which Docker's packages disable by default.
 
+import { blamesIn } from "../blame";
 import type { Cause } from "../cause";
 import { errorText, firstMatch } from "../log-search";
 
@@ -29,6 +30,7 @@ export const criDisabled: Cause = {
         {
           about: "runtime",
           cause: "containerd's CRI plugin is disabled",
+          blames: [{ settings: ["disabled_plugins"] }],
           evidence: `${path}: disabled_plugins has ${line}`,
           nextStep: `remove cri from disabled_plugins in ${path}, then run \`systemctl restart containerd kubelet\``,
         },
@@ -42,6 +44,7 @@ export const criDisabled: Cause = {
       {
         about: "runtime",
         cause: `containerd is running without its CRI plugin${why === undefined ? "" : `, which failed to load: ${why}`}`,
+        blames: blamesIn(failure ?? ""),
         evidence: missed.line,
         nextStep: `${advise(why, node.clues.kubelet?.containerdVersion)}, then run \`systemctl restart containerd kubelet\``,
       },

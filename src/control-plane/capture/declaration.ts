@@ -34,7 +34,9 @@ import { isPodStable } from "../../nodes/plan/pod-stability";
 import { controlPlaneComponents, podName } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { adoptLiveChanges } from "../plan/changes/adopt";
+import { flagRulesFor } from "../plan/changes/flag-rules";
 import { findLiveChanges } from "../plan/changes/outdated";
+import { isUpgraded, mergeUpgrade } from "../plan/changes/upgrade-merge";
 import type { History } from "../plan/history";
 import { guardEtcd, noHistory } from "../plan/propose/etcd";
 import { type CaptureHistory, isRejectedPod, objectToPodEdit } from "./edits";
@@ -104,7 +106,8 @@ export function updateDeclaration(
         continue;
       }
       const live = file.content.pod;
-      const changes = podChanges(live, wanted);
+      const manifest = adoptableManifest(live, wanted, pod);
+      const changes = podChanges(manifest, wanted);
       if (changes.length === 0) continue;
       const objection =
         (isRejectedPod({ controlPlane: declared, observations }, pod)
@@ -112,11 +115,11 @@ export function updateDeclaration(
           : objectToPodEdit(observed, pod, live, wanted, history)) ??
         podObjection(observed, pod, file, live, declared.containerStartTimeoutSeconds) ??
         (pod === etcdPod ? memberObjection(declared, observations, history, node, live) : undefined);
-      if (objection === undefined) adopted.push({ node, pod, manifest: alignPod(live, wanted), changes });
+      if (objection === undefined) adopted.push({ node, pod, manifest: alignPod(manifest, wanted), changes });
       else kept.push({ node, pod, ...objection });
     }
   }
-  adopted.push(...adoptLastingSettings(declared, observations, history, kept));
+  adopted.push(...adoptLastingSettings(declared, observations, history, adopted));
   const withPods = mapValues(declared.nodes, (declaration, name) => {
     const staticPods = { ...declaration.staticPods };
     for (const { pod, manifest } of adopted.filter(({ node }) => node === name)) {
@@ -144,6 +147,16 @@ export function updateDeclaration(
   return { declaration: { ...declared, nodes, etcd }, adopted, kept, nodeFiles, etcdVersion };
 }
 
+/** A ready pod may have lost a setting that the cluster needs: without its encryption flag, an API server only cannot read Secrets. */
+function adoptableManifest(live: JsonObject, wanted: JsonObject, pod: string): JsonObject {
+  const needed = flagRulesFor(wanted).filter(({ isNeverDropped }) => isNeverDropped);
+  const isLost = ({ flag, observed }: PropertyChange) =>
+    observed === undefined && needed.some((own) => own.flag === flag);
+  // guard: adopt-loss-of-setting
+  if (isUpgraded(live, wanted, pod) || podChanges(live, wanted).some(isLost)) return mergeUpgrade(live, wanted);
+  return live;
+}
+
 /**
  * Handles the pods whose live manifest is not adopted. From these pods, it adopts only the live version and the flags that `up` refuses
  * to revert, such as encryption at rest.
@@ -152,13 +165,13 @@ function adoptLastingSettings(
   declared: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   history: History,
-  kept: readonly KeptDeclaration[],
+  adopted: readonly AdoptedPod[],
 ): readonly AdoptedPod[] {
-  if (kept.length === 0) return [];
   const lasting = findLiveChanges(declared, observations, history.lastApplied);
   const { nodes } = adoptLiveChanges(declared, lasting, observations);
-  return kept.flatMap(({ node, pod }) => {
-    if (pod === undefined) return [];
+  const places = new Map(lasting.map((change) => [`${change.node} ${change.pod}`, change]));
+  return [...places.values()].flatMap(({ node, pod }) => {
+    if (adopted.some((own) => own.node === node && own.pod === pod)) return [];
     const manifest = nodes[node]?.staticPods[pod] ?? {};
     const changes = podChanges(manifest, declared.nodes[node]?.staticPods[pod] ?? {});
     return changes.length === 0 ? [] : [{ node, pod, manifest: canonicalPod(manifest), changes }];

@@ -38,6 +38,8 @@ export function findNodeProblem(
   if (suspect !== undefined) return describe(suspect);
   if (!isOfPods) return findMemberProblem() ?? findEndpointProblem(node);
   if (mayFailWith(node, file)) return `${readers.join(" or ")} keeps failing`;
+  // A runtime keeps running without its CRI plugin. Only the kubelet fails then.
+  if (mayFailWith(node, { kind: "packaged", services: ["kubelet"] })) return "kubelet keeps failing";
   return findLastingApiFailures(node).find(({ response }) => response.check === "kubelet-lease")?.problem;
 }
 

@@ -257,7 +257,7 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   },
   "revert-change": {
     meaning:
-      "A working manifest, or the tighter mode or owner of a node's files, is reverted. That may weaken access control or auditing, or have an effect that `up` cannot check.",
+      "A working manifest, or the tighter mode or owner of a node's files, is reverted. The change may be deliberate, and `up` cannot check what depends on it.",
     facts: "the manifest or the files, and when each was changed",
     outage: [],
     aliases: [],

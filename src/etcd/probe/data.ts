@@ -115,6 +115,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       others: parseOtherData(records, identity),
       archives: parseArchives(records, textsAt("quarantined")),
       emptyPaths: textsAt("no-data").length === 0 ? undefined : [...textsAt("no-data")],
+      divergedPaths: textsAt("diverged-data").length === 0 ? undefined : [...textsAt("diverged-data")],
       unmountedPaths: textsAt("unmounted-data").length === 0 ? undefined : [...textsAt("unmounted-data")],
       identity,
       // Absent when the tool could not read the database.

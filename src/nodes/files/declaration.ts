@@ -46,7 +46,9 @@ const configurationFile = z
     absent: z
       .boolean()
       .optional()
-      .describe("The file must not exist. A `*` in its name matches every file that is not declared. Default: false."),
+      .describe(
+        "The file must not exist. A `*` in its name matches every file that is not declared; `**` as a directory covers a whole tree. Default: false.",
+      ),
     writtenBy: z
       .string()
       .optional()

@@ -58,7 +58,7 @@ export function importsOf(found: readonly FoundFile[], files: readonly ObservedF
     const entries = (role: FoundFile["role"], services: string[], paths: readonly string[]) =>
       usablePaths(paths).map((path) => ({ path, role, services, pods: [] }));
     if (readers.includes("kubelet")) {
-      const dropIns = values(/--config-dir[= ]["']?(\/[\w./-]+)/g).map((directory) => `${directory}/*.conf`);
+      const dropIns = values(/--config-dir[= ]["']?(\/[\w./-]+)/g).map((directory) => `${directory}/**/*.conf`);
       return entries("optional", ["kubelet"], dropIns);
     }
     if (!readers.includes("containerd")) return [];

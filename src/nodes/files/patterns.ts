@@ -5,8 +5,19 @@ export function isPattern(path: string): boolean {
   return path.includes("*");
 }
 
-/** A `*` matches any part of one name, except a leading dot. A path without a wildcard matches only itself. */
+/** Returns the directory and the pattern of the names, if a pattern has `**` between the two, and so covers a whole tree. */
+export function treeOf(pattern: string): { readonly directory: string; readonly name: string } | undefined {
+  const [, directory, name] = /^([^*]+)\/\*\*\/([^/]+)$/.exec(pattern) ?? [];
+  return directory === undefined || name === undefined ? undefined : { directory, name };
+}
+
+/**
+ * A `*` matches any part of one name, except a leading dot. In a tree it matches that too, as the kubelet does with its drop-ins. A path
+ * without a wildcard matches only itself.
+ */
 export function matchesPattern(pattern: string, path: string): boolean {
-  const literals = pattern.split("*").map((part) => part.replace(/[^\w/]/g, "\\$&"));
-  return new RegExp(`^${literals.join("[^/]*").replaceAll("/[^/]*", "/(?!\\.)[^/]*")}$`).test(path);
+  const sourceOf = (text: string): string => text.split("*").map(RegExp.escape).join("[^/]*");
+  const tree = treeOf(pattern);
+  if (tree !== undefined) return new RegExp(`^${sourceOf(tree.directory)}/(.+/)?${sourceOf(tree.name)}$`).test(path);
+  return new RegExp(`^${sourceOf(pattern).replaceAll("/[^/]*", "/(?!\\.)[^/]*")}$`).test(path);
 }

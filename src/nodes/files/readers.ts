@@ -1,5 +1,6 @@
 // Queries about declared files, the observed files and the programs that read them.
 
+import { memoized } from "../../core/memoized";
 import { containersOf, type ObservedNode, type ServiceObservation, valueIn } from "../observation";
 import type { FileDeclaration } from "./declaration";
 import type { ObservedFile } from "./observation";
@@ -23,8 +24,11 @@ export function isUnitFile(path: string): boolean {
 }
 
 export function observedFile(node: ObservedNode, path: string): ObservedFile | undefined {
-  return valueIn(node.files)?.files.find((file) => file.path === path);
+  const files = valueIn(node.files)?.files;
+  return files && byPath(files).get(path)?.[0];
 }
+
+const byPath = memoized((files: readonly ObservedFile[]) => Map.groupBy(files, ({ path }) => path));
 
 export function observedService(node: ObservedNode, reader: string): ServiceObservation | undefined {
   return valueIn(node.services)?.find(({ name }) => withoutUnitSuffix(name) === reader);

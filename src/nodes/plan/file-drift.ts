@@ -179,6 +179,6 @@ export function noteLabels(node: ObservedNode, { files = {} }: NodeDeclaration):
 }
 
 /** The API server reloads its structured authentication and authorization settings while it runs. */
-export function isReloaded(file: { readonly text?: string | undefined } | undefined): boolean {
+function isReloaded(file: { readonly text?: string | undefined } | undefined): boolean {
   return /\bAuth\w+Configuration\b/.test(file?.text ?? "");
 }

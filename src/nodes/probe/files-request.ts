@@ -7,7 +7,7 @@ import type { DeclaredFiles, FileDeclaration } from "../files/declaration";
 import { issuedKeysOf } from "../files/issued-keys";
 import { hostsFile } from "../files/known-readers";
 import type { FoundFile } from "../files/observation";
-import { isPattern } from "../files/patterns";
+import { isPattern, treeOf } from "../files/patterns";
 import { copyDirectory, recordDirectory } from "../files/record";
 import { headerBytes } from "./program-damage";
 
@@ -88,8 +88,9 @@ export function declaredChecksum({ declared }: FilesRequest, path: string): stri
 export function filesVariables(request: FilesRequest, archiveDirectory: string) {
   const all = [...request.depths].map(([path, depth]) => ({ path, depth }));
   const patterns = all
-    .filter(({ path }) => isPattern(path))
+    .filter(({ path }) => isPattern(path) && treeOf(path) === undefined)
     .map(({ path }) => ({ path, literals: path.split("*"), directory: posix.dirname(path.replace(/\*.*/, "*")) }));
+  const trees = all.flatMap(({ path }) => (treeOf(path) === undefined ? [] : { path, ...treeOf(path) }));
   const paths = all.filter(({ path }) => !isPattern(path));
   const packaged = paths
     .filter(({ depth }) => depth === "attributes")
@@ -101,6 +102,7 @@ export function filesVariables(request: FilesRequest, archiveDirectory: string) 
     }));
   return {
     paths,
+    trees,
     isSearch: request.isSearch,
     packaged,
     headerBytes,

@@ -46,9 +46,18 @@ export function parseHost(stdout: string): HostObservation {
       bootId: bootId || undefined,
       missingPrograms: missingPrograms.length === 0 ? undefined : missingPrograms,
       unsafeLockDirectory: textOf("unsafe-locks") || undefined,
-      lock: parseLock(textOf("lock")),
+      lock: parseLock(textOf("lock")) ?? parseOtherTool(records, hostName),
     }),
   };
+}
+
+/** kubeadm and the package managers do not know Quorate's lock, so they count as its holder while they change the node. */
+function parseOtherTool(records: readonly ProbeRecord[], host: string): HostObservation["lock"] {
+  const [[pid, program, startedAt, action] = []] = valuesOf(records, "tool");
+  const since = new Date(Number(startedAt) * 1000).toJSON();
+  return action === undefined
+    ? undefined
+    : { holder: `process ${pid}`, host, since: since ?? "", step: `${program} ${action}` };
 }
 
 function parseReferenceRule(records: readonly ProbeRecord[]): boolean | undefined {

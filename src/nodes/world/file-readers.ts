@@ -32,7 +32,13 @@ function findProblem(file: DiskFile, need: Need, rejects: readonly string[] = []
   if (need === "program") return (Number.parseInt(file.mode ?? "0", 8) & 0o111) === 0 ? "permission denied" : undefined;
   if (need === "required" && file.text === "") return "the file is empty";
   const rejected = rejects.find((setting) => file.text?.includes(setting));
-  return rejected === undefined ? syntaxOf(file).error : `invalid setting ${rejected}`;
+  return rejected === undefined ? syntaxOf(file).error : rejectionOf(rejected);
+}
+
+/** In the words of pflag and of Kubernetes' field validation. */
+function rejectionOf(setting: string): string {
+  const [key, value] = setting.split(/ *[:=] */);
+  return setting.startsWith("--") ? `unknown flag: ${key}` : `${key}: Invalid value: "${value}"`;
 }
 
 // Memoized, because a failing reader retries every few seconds.

@@ -50,7 +50,7 @@ describe("a file that a container mounts directly", function () {
 
   it("needs no restart if the container has kept the declared content", async () => {
     const cluster = await mountingPolicy(1);
-    for (const faults of [[removed], replaced("cp-0", policy, "rules: []\n")]) {
+    for (const faults of [[removed], replaced("cp-0", policy, cluster.texts(policy)[0].replace("Metadata", "None"))]) {
       const { drifts, steps } = cluster.suffer(faults).preview();
       expect([drifts.length, steps.length]).to.deep.equal([1, 1]);
       expect(await cluster.repair()).to.deep.equal(["cp-0 writeFile policy.yaml"]);

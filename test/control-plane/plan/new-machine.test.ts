@@ -55,7 +55,7 @@ describe("a new machine", () => {
       "a missing image is never pulled",
       "etcd",
       () => ({ equipment: seen({ images: [] }) }),
-      edited('"IfNotPresent"', '"Never"'),
+      { ...edited('"IfNotPresent"', '"Never"'), revertWorkingChanges: true },
     ],
   ];
   for (const [condition, mentions, change, controlPlane] of lacks)

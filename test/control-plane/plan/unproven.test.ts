@@ -14,8 +14,8 @@ const tampered = (node: string): Fault => ({
   kind: "manifest-edited",
   node,
   ...scheduler,
-  from: "--bind-address=127.0.0.1",
-  to: "--bind-address=0.0.0.0",
+  from: "--leader-elect=true",
+  to: "--leader-elect=false",
 });
 const withoutImage = (node: string): readonly Fault[] => [
   {

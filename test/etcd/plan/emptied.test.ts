@@ -227,6 +227,16 @@ describe("a unit that runs etcd in an undeclared directory", () => {
     expect([original, emptied].map((store) => findMovedData(store(etcd), "cp-0"))).to.deep.equal(["/new", undefined]);
   });
 
+  it("stays an older copy once it has passed the recorded revision [guard: take-older-copy-for-moved-data]", () => {
+    const elsewhere = [original, runsAs("cp-0"), service({ hasProcess: false })];
+    const disk = { writtenAtSeconds: nowSeconds - 90 };
+    expect(plan([...elsewhere, data(disk)]).assessment.quorum).not.to.equal(undefined);
+    const { assessment, steps, blockers } = plan([...elsewhere, data({ ...disk, divergedPaths: ["/new/member"] })]);
+    expect([assessment.quorum, steps]).to.deep.equal([undefined, []]);
+    expect(blockers[0].message).to.contain("older copy in /new, which lacks the last writes in /var/lib/etcd");
+    expect(`${blockers[0].nextStep}`).to.match(/^set etcd's data directory on cp-0 back to \/var\/lib\/etcd/);
+  });
+
   it("is judged by the disks while it is stopped, and a directory that was not searched counts as newer", () => {
     const settings = { configured: { name: "cp-0", dataDirectory: "/new" } };
     const movedWith = (found: object, known: object = { settings }) => {

@@ -59,7 +59,9 @@ describe("the search for a node's files", function () {
     );
     const script = node.write("prepare.sh", `#!/bin/sh\ntouch ${node.write("stamp")}\n`, 0o755);
     const optional = [flags, node.write("default", "KUBELET_EXTRA_ARGS=\n"), node.path("sysconfig")];
-    node.write("more/10.conf");
+    // The kubelet also loads the drop-ins of subdirectories, and hidden ones.
+    const dropIns = ["more/10.conf", "more/old/10.conf", "more/.20.conf"];
+    for (const name of [...dropIns, "more/10.conf.bak"]) node.write(name);
     addUnit(
       "kubelet",
       `ExecStartPre=sh -c '${script} > ${node.write("generated.env")}'\n`,
@@ -68,10 +70,10 @@ describe("the search for a node's files", function () {
     const { summary, files } = await search();
     expect(summary).to.have.members([
       "bin/kubelet packaged kubelet",
-      ...["config.yaml", "default", "flags.env", "kubelet.service", "more/10.conf", "prepare.sh"].map(
+      ...["config.yaml", "default", "flags.env", "kubelet.service", ...dropIns, "prepare.sh"].map(
         (name) => `${name} configuration kubelet`,
       ),
-      "more/*.conf absent kubelet",
+      "more/**/*.conf absent kubelet",
       "sysconfig absent kubelet",
     ]);
     expect(files[node.path("config.yaml")]).to.include({ mode: "0640" }).and.to.have.property("owner");

@@ -98,8 +98,8 @@ describe("credentials in declared files", function () {
     expect((await run("runbook")).output).to.contain("These commands contain secrets");
     await run("doctor", "--json", "--bundle", "bundle.tgz");
     expectClean(execFileSync("tar", ["-xzOf", at("bundle.tgz")], { encoding: "utf8", maxBuffer: 1e8 }), "bundle");
-    const [stray] = /revert-file-\w+/.exec(drifted.output);
-    await succeed("up", "--yes", "--json", "--verbose", "--report", "report.html", "--accept", stray);
+    const accept = [...new Set(drifted.output.match(/revert-file-\w+/g))].flatMap((id) => ["--accept", id]);
+    await succeed("up", "--yes", "--json", "--verbose", "--report", "report.html", ...accept);
     expectClean(fs.readFileSync(at("report.html"), "utf8"), "report");
     expect(live(kubeletFlags)).not.to.contain("PROXY");
 

@@ -81,14 +81,13 @@ describe("credentials in manifests", function () {
       set("cp-1", ["env"], [{ name: "VAULT_AUTH", value: "canary-added" }, ...env]),
       set("cp-2", ["env", 2, "value"], "canary-edited"),
     );
-    // Until cp-0 is repaired, no node works with the declared variables.
-    await run(3, "preview", "--diff");
+    const risks = new Set((await run(3, "preview", "--diff")).match(/revert-change-\w+/g));
     expect(await run(0, "runbook")).to.contain("These commands contain secrets");
     await run(2, "doctor", "--json", "--bundle", "bundle.tgz");
     expect(execFileSync("tar", ["-xzOf", at("bundle.tgz")], { encoding: "utf8", maxBuffer: 1e8 })).not.to.contain(
       "canary",
     );
-    await run(0, "up", "--yes", "--json", "--report", "report.html");
+    await run(0, "up", "--yes", "--json", "--report", "report.html", ...[...risks].flatMap((id) => ["--accept", id]));
     expect(read("report.html")).not.to.contain("canary");
     for (const node of names) expect(liveManifests(node)).to.contain(JSON.stringify(env));
 

@@ -49,6 +49,27 @@ describe("a stopped kubeadm node whose etcd manifest names another directory", f
     await lab.kubectl("get configmap after-copy");
   });
 
+  it("leads back from an older copy, also once that has passed the recorded revision", async () => {
+    await shell("stop_control_plane; mkdir -p /srv; cp -a /var/lib/etcd /srv/old; systemctl start kubelet");
+    await lab.waitHealthy();
+    await lab.kubectl("create configmap after-the-copy");
+    await cluster.expect(0, "up", "--yes");
+    await shell(`stop_control_plane\n${mount("/srv/old")}\nsystemctl start kubelet`);
+    await lab.waitHealthy();
+    await shell('for i in $(seq 150); do kubectl annotate --overwrite namespace default "write=$i"; done');
+
+    expect(await cluster.expect(2, "doctor")).to.contain("older copy in /srv/old");
+    const output = await cluster.expect(3, "up", "--yes");
+    expect(output).to.contain("back to /var/lib/etcd").and.not.to.contain("to keep /srv/old");
+    await cluster.run("capture", "--update", "--yes");
+    await shell(`stop_control_plane
+      sed -i 's#path: /srv/old$#path: /var/lib/etcd#' $manifests/etcd.yaml
+      systemctl start kubelet`);
+    await lab.waitHealthy();
+    await cluster.expect(0, "up", "--yes");
+    await lab.kubectl("get configmap after-the-copy");
+  });
+
   it("starts on the moved data, not on the old copy, and is in sync after the printed commands", async () => {
     await shell(`stop_control_plane
       mkdir -p /data

@@ -114,7 +114,10 @@ describe("the files of an adopted kubeadm node", function () {
         "scheduler.conf",
       ),
     ).to.contain("not loaded");
-    await repair();
+    // No error shows yet that the kubelet rejects the flag.
+    const output = await cluster.expect(3, "up", "--yes");
+    expect(new Set(output.match(/(?<=not reverting )\S+/g))).to.deep.equal(new Set(["/etc/default/kubelet"]));
+    await cluster.expect(0, "up", "--yes", "--accept", /--accept ([\w-]+)/.exec(output)?.[1] ?? "");
     await reboot();
     await expectRecovered();
   });

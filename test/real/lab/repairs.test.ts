@@ -96,7 +96,7 @@ describe("up on an adopted kubeadm node", function () {
       await cluster.expectWorking();
       expect(await faultsOn(lab)).to.deep.equal([]);
       for (const setting of kept) {
-        expect(output).to.include(`(${setting}): that has an effect`).and.include("No fault remains");
+        expect(output).to.include(`(${setting}): the change may be deliberate`).and.include("No fault remains");
         await cluster.expect(0, "up", "--yes", "--accept", /--accept (\S+)/.exec(output)?.[1] ?? "");
       }
       const state = await stateOf(host);

@@ -62,6 +62,11 @@ describe("reported outages on an adopted kubeadm node", function () {
       let end = await cluster.run("up", "--yes");
       const isEnded = end.exitCode === 0 || (outage.keepsChange === true && end.output.includes("No fault remains"));
       if (isEnded) await cluster.expectWorking(60_000);
+      if (!isEnded && outage.needsConsent !== undefined) {
+        expect(end.output).not.to.contain("capture --update");
+        const ids = [...new Set(end.output.match(/revert-(file|change)-\w+/g))];
+        end = await cluster.run("up", "--yes", ...ids.flatMap((id) => ["--accept", id]));
+      }
       // A capture may adopt the loss of a setting that a later case needs.
       const isCaptured = end.exitCode !== 0 && printedCommands(end.output).some((line) => line.includes("capture"));
       // The next step for a kept change brings the declaration up to date.
@@ -74,7 +79,9 @@ describe("reported outages on an adopted kubeadm node", function () {
       if (outage.isOver !== undefined) await waitFor(outage.isOver);
       isBroken = isCaptured;
       expect(diagnosis.exitCode, `a false all-clear:\n${diagnosis.output}`).not.to.equal(0);
-      expect(isEnded, "ended by up alone").to.equal((outage.needsNextStep ?? outage.losesData) === undefined);
+      expect(isEnded, "ended by up alone").to.equal(
+        (outage.needsNextStep ?? outage.needsConsent ?? outage.losesData) === undefined,
+      );
       expectOneScreen(diagnosis.output);
     });
 });

@@ -91,6 +91,19 @@ describe("two operators with separate state", function () {
     await expectRepaired();
   });
 
+  it("wait for an upgrade by kubeadm, but not for one in a container", async () => {
+    const host = lab.hosts[0];
+    await host.run("mkdir -p /var/lib/kubelet; cp /bin/sh /root/kubeadm; mkfifo /root/go-on");
+    const upgrade = "/root/kubeadm -c 'read line </root/go-on' upgrade";
+    await host.run(`systemd-run --unit=contained unshare --pid --fork --kill-child ${upgrade}`);
+    await host.run(`systemd-run --unit=upgrade ${upgrade}`);
+    expect(expectExit(await first.up(), 3)).to.match(/is locked: process \d+ on \S+ has been running kubeadm upgrade/);
+    await host.run("systemctl stop upgrade");
+    expectExit(await first.up(), 0);
+    await host.run("systemctl kill -s KILL contained; rmdir /var/lib/kubelet");
+    await expectRepaired();
+  });
+
   it("free the locks of a killed run at once, except where its script is still running", async () => {
     const up = await startPaused();
     killNow(up.child.pid ?? 0);

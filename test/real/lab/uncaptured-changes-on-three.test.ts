@@ -47,9 +47,9 @@ describe("a fault beside changes that were never captured, on three nodes", func
   });
 
   it("ends after ordinary drift on one node, which is reverted", async () => {
-    await change("earlier removal of ended pods", 2);
+    await change("a verbose kubelet", 2);
     await repairs(invalidManifest, 1);
-    await runScript(site.host(2), "! grep -q terminated-pod-gc $manifests/kube-controller-manager.yaml || exit 1");
+    await runScript(site.host(2), "! grep -qs -e --v=3 /etc/default/kubelet || exit 1");
   });
 
   it("ends after tighter modes, with quorum lost", async () => {

@@ -6,7 +6,7 @@ import { advice, commandFor, setKey } from "../../../core/advice";
 import type { Risk } from "../../../core/consent/risk";
 import type { JsonObject } from "../../../core/json";
 import { dataDirectoryOf, walDirectoryOfPod } from "../../../etcd/declared-pod";
-import { findMovedData } from "../../../etcd/plan/assess/moved-data";
+import { findMovedData, findOlderCopy } from "../../../etcd/plan/assess/moved-data";
 import { podSettings } from "../../../etcd/pod-launch";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { isEtcdPod } from "../../../nodes/etcd/pod";
@@ -37,13 +37,17 @@ export function findDataSwitch(
     isOfDeclaration || controlPlane.etcd === undefined
       ? update
       : advice`${setKey(`etcd.members.${where}.${key}`, from)}, then ${update}`;
+  const seen = valueIn(node.etcd);
+  const isOlderCopy = seen && controlPlane.etcd && findOlderCopy(controlPlane.etcd, where, seen) === from;
   return {
     isOfDeclaration,
     refusal: {
       reason: "etcd-data-moved",
       where,
       message: `node ${where}: not writing etcd's manifest: it would switch etcd from ${from} to ${to}, and hide any newer data in ${from}`,
-      nextStep: advice`to keep ${from}, ${keep}`,
+      nextStep: isOlderCopy
+        ? advice`${from} lacks the last writes in ${to}, so set ${to} as the hostPath in etcd's manifest on ${where}; only to give those writes up, ${keep}`
+        : advice`to keep ${from}, ${keep}`,
     },
     risk: {
       kind: "data-switch",

@@ -1,4 +1,4 @@
-// Lists the flags that stored data or issued tokens depend on. A change to any other flag is ordinary drift.
+// Lists the flags that stored data or issued tokens depend on.
 
 import type { JsonObject } from "../../../core/json";
 import { hostOfUrl, includesHost, includesUrl } from "../../../core/url";
@@ -27,11 +27,6 @@ export interface FlagRule {
   readonly isNeverDropped?: boolean;
   /** For a node that has lost its manifest: returns the values that the flag may have had, if stored data shows that it was used. */
   readonly traceOn?: (node: ObservedNode) => readonly string[] | undefined;
-  /**
-   * True if a wrong value makes the pod hang, without any error that names the flag. `up` therefore reverts the value found on a node,
-   * unless some pod works with that value.
-   */
-  readonly needsProof?: boolean;
   /** Changing the flag in the declaration is a normal operation and needs no consent. */
   readonly followsDeclaration?: boolean;
 }
@@ -71,14 +66,12 @@ const rulesByPod: Readonly<Record<string, readonly FlagRule[]>> = {
       risk: "the API server would use another etcd cluster",
       isLoss: isOtherEtcd,
       isList: true,
-      needsProof: true,
       followsDeclaration: true,
     },
     {
       flag: "--etcd-servers-overrides",
       risk: "the API server would not find the objects that it has stored in another etcd cluster",
       isList: true,
-      needsProof: true,
       followsDeclaration: true,
     },
   ],

@@ -33,6 +33,7 @@ import {
   refuseOldBinaries,
   refuseReversals,
 } from "./refusals";
+import { isCapturedUpgrade, isUpgraded, mergeUpgrade } from "./upgrade-merge";
 import { findVersionChanges, refuseVersionChanges } from "./version-changes";
 
 /** The limits that the plans for etcd and the files must respect. */
@@ -70,8 +71,16 @@ export function guardChanges(
     pods.some(({ place }) => place.node.node === node && place.pod === subject && livePod(place) === undefined);
   const allowed =
     pods.length === 0 ? comparison : compare(allowedDeclaration(pods, comparison), observations, applied, consents);
+  const isMerged = (node: string, pod: string): boolean =>
+    pods.some(
+      (held) => held.place.node.node === node && held.place.pod === pod && isAfterUpgrade(held.place, [held]),
+    ) ||
+    comparison.places.some(
+      (place) => place.node.node === node && place.pod === pod && isCapturedUpgrade(place, applied),
+    );
   const released = reversals.map(({ change }) => change);
-  const verdicts = run === undefined ? [] : classify(allowed, { isRefused, released, keptPods: run.keptPods });
+  const verdicts =
+    run === undefined ? [] : classify(allowed, { isRefused, isMerged, released, keptPods: run.keptPods });
   const plan = planInOrder(verdicts, run ?? atStart, (kept) =>
     planAllowed(comparison, { pods, files }, choicesFor(verdicts, kept), makePlan),
   );
@@ -132,8 +141,18 @@ function allowedDeclaration(refusals: readonly HeldManifest[], comparison: Compa
     const own = refusals.filter(({ place }) => place.node.node === node && place.pod === pod);
     const [first] = own;
     if (first === undefined || canRepairKeepingFlags(own)) return declared;
-    return livePod(first.place) ?? first.place.declaredPod;
+    const { declaredPod } = first.place;
+    const live = livePod(first.place);
+    if (live === undefined || !isAfterUpgrade(first.place, own)) return live ?? declaredPod;
+    return mergeUpgrade(live, declaredPod);
   });
+}
+
+/** An upgrade that has yet to start may still be taken back by kubeadm. A declared rollback is no upgrade. */
+function isAfterUpgrade(place: PodContainer, refusals: readonly HeldManifest[]): boolean {
+  const isOwnVersion = ({ blocker, change }: HeldManifest): boolean =>
+    blocker.reason !== "rollback-needs-consent" && change?.setting === imageSetting && change.seenOn === change.node;
+  return refusals.some(isOwnVersion) && isUpgraded(livePod(place) ?? {}, place.declaredPod, place.pod);
 }
 
 /**

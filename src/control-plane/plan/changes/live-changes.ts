@@ -1,5 +1,6 @@
 // Compares the declared, last applied and live settings, and finds live settings that are unsafe to revert.
 
+import { blamesIn } from "../../../causes/blame";
 import type { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
 import { compareVersions, newestOf } from "../../../core/version";
@@ -9,9 +10,19 @@ import { imageSetting, type LastApplied, type LiveChange, type Rollback } from "
 import { manifestOf } from "../../../nodes/plan/drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { isPodStable } from "../../../nodes/plan/pod-stability";
+import { hasName, hasPodNeverWorked, hasValue } from "../differences/blamed";
+import { podDigest } from "./applied-pods";
 import { type Cluster, type FlagRule, flagRulesFor, flagValues, losesValues } from "./flag-rules";
 import { appliedVersion, wasFlagApplied, wereValuesApplied } from "./last-applied";
-import { liveContainer, liveImage, type PodContainer, peersOf } from "./live-pod";
+import {
+  isBeingUpgraded,
+  liveContainer,
+  liveImage,
+  manifestPod,
+  type PodContainer,
+  peersOf,
+  writtenImage,
+} from "./live-pod";
 
 export interface Comparison extends Cluster {
   /** Every declared container on every observed node. In this file, a `place` is one such container on one node. */
@@ -103,6 +114,10 @@ function expectedImage(
   { places, applied }: Comparison,
 ): SeenImage | undefined {
   const seenOn = place.node.node;
+  const isOwnWrite = applied?.[seenOn]?.[place.pod]?.live === podDigest(manifestPod(place.node, place.pod) ?? {});
+  const written = writtenImage(place);
+  // guard: revert-upgrade-in-progress
+  if (written !== undefined && !isOwnWrite && isBeingUpgraded(place, places)) return { ...written, seenOn };
   const own = liveImage(place, places);
   if (own !== undefined) return { ...own, seenOn };
   const around = relatedImages(place, places);
@@ -169,7 +184,7 @@ function flagReversal(place: PodContainer, rule: FlagRule, comparison: Compariso
 
 /**
  * Checks whether a live flag value is a fault to repair. It is a fault if no node runs the pod successfully with that value, and the
- * value makes the pod fail on this node.
+ * pod's error blames it.
  */
 function isMistake(place: PodContainer, rule: FlagRule, { places }: Comparison): boolean {
   const { flag } = rule;
@@ -178,12 +193,13 @@ function isMistake(place: PodContainer, rule: FlagRule, { places }: Comparison):
   const worksWithIt = (other: PodContainer): boolean =>
     isWorking(other) && String(liveValues(other, flag)) === String(live);
   if ([place, ...peersOf(place, places)].some(worksWithIt)) return false;
-  if (rule.needsProof === true) return true;
-  const error = podEvidence(place.node, place.pod) ?? "";
-  // Search the error only for values that are paths or address ranges. A plain word such as "api" appears in many unrelated errors.
-  const declared = flagValues(place.declared, flag);
-  const suspects = live.filter((value) => /\/./.test(value) && !declared.includes(value));
-  return [flag.slice(2), ...suspects].some((text) => error.includes(text));
+  const change = { path: "", flag, observed: live.join(), desired: flagValues(place.declared, flag).join() };
+  const writtenAt = manifestOf(place.node, place.pod)?.modifiedAtSeconds ?? 0;
+  return blamesIn(podEvidence(place.node, place.pod) ?? "").some(
+    ({ settings, value, isOfNode }) =>
+      (settings?.some((name) => hasName(change, name)) ?? (value !== undefined && hasValue(change, value))) &&
+      (isOfNode !== true || hasPodNeverWorked(place.node, place.pod, writtenAt)),
+  );
 }
 
 function liveValues(place: PodContainer, flag: string): readonly string[] {

@@ -2,7 +2,7 @@
 
 import type { JsonObject } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
-import { compareVersions } from "../../../core/version";
+import { compareVersions, minorsAhead } from "../../../core/version";
 import { podNameOf } from "../../../etcd/runners";
 import { manifestFileName } from "../../../nodes/declaration";
 import { isManifestDrift, type ManifestDrift } from "../../../nodes/drift";
@@ -17,7 +17,7 @@ import {
   valueIn,
 } from "../../../nodes/observation";
 import { declaredPods, diffNode, manifestOf, podChanges } from "../../../nodes/plan/drift";
-import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
+import { isFromOlderManifest, podEvidence } from "../../../nodes/plan/pod-health";
 import { containersIn, controlPlaneComponents } from "../../../nodes/pod";
 import { openedAt } from "../../../nodes/restore-record";
 import type { Cluster } from "./flag-rules";
@@ -124,7 +124,7 @@ export function liveImage(place: PodContainer, places: readonly PodContainer[]):
   return candidates.find((image) => image && (place.family !== undefined || isSameProgram(image, declared)));
 }
 
-function writtenImage({ node, pod, container }: PodContainer): VersionedImage | undefined {
+export function writtenImage({ node, pod, container }: PodContainer): VersionedImage | undefined {
   return versionedImage(containerNamed(manifestPod(node, pod), container)?.image);
 }
 
@@ -151,6 +151,16 @@ function isRealVersion(place: PodContainer, written: VersionedImage, places: rea
     other.pod !== place.pod &&
     isSame(writtenImage(other));
   return [place, ...peersOf(place, places)].some(hasStarted) || places.some(isInOtherComponent);
+}
+
+/** Checks for the next release in the manifest, whose image may still be on its way. Only the registry can tell that it is a typo. */
+export function isBeingUpgraded(place: PodContainer, places: readonly PodContainer[]): boolean {
+  const [written, declared] = [writtenImage(place), versionedImage(place.declared.image)];
+  if (written === undefined || declared === undefined || isRealVersion(place, written, places)) return false;
+  const isNext =
+    compareVersions(written.version, declared.version) > 0 && minorsAhead(written.version, declared.version) <= 1;
+  const isUnknownTag = /: not found|manifest unknown/.test(podEvidence(place.node, place.pod) ?? "");
+  return place.family !== undefined && written.repository === declared.repository && isNext && !isUnknownTag;
 }
 
 /** Returns the containers that started at least once, newest first. */

@@ -13,7 +13,7 @@ import { valueIn } from "../../../nodes/observation";
 import { findDataSwitch } from "./data-switch";
 import { describeDowngrade, etcdDataVersion } from "./etcd-downgrade";
 import { type Comparison, type Reversal, relatedImages, riskOf, subjectOf } from "./live-changes";
-import type { PodContainer } from "./live-pod";
+import { isBeingUpgraded, type PodContainer } from "./live-pod";
 
 /** Why the declared manifest of a pod is not written. */
 export interface HeldManifest {
@@ -32,7 +32,7 @@ export function refuseReversals(reversals: readonly Reversal[], comparison: Comp
   const refused = reversals
     .filter((reversal) => !isDowngrade(reversal))
     .flatMap((reversal) => {
-      const held = refuseReversal(reversal);
+      const held = refuseReversal(reversal, comparison);
       const blocker = comparison.consents.ask(held.blocker, riskOf(reversal));
       return blocker === undefined ? [] : [{ ...held, blocker }];
     });
@@ -73,17 +73,17 @@ export function noteUnusedConsents(
     );
 }
 
-function refuseReversal(reversal: Reversal): HeldManifest {
+function refuseReversal(reversal: Reversal, { places }: Comparison): HeldManifest {
   const { place, change, isDeclared } = reversal;
   const { node, setting, risk } = change;
   const isImage = setting === imageSetting;
   const declaredFlag = change.declared.length === 0 ? "does not set it" : "has a different value";
   const declared = isImage ? `has ${versionedImage(change.declared[0])?.tag}` : declaredFlag;
   const origin = isDeclared ? " (last applied)" : "";
-  const canUpdate = change.live.length > 0;
-  const keep = canUpdate
-    ? advice`run ${commandFor({ kind: "update-declaration" })}`
-    : doing({ kind: "investigate" }, `declare ${setting} again`);
+  const isUnstarted = isImage && isBeingUpgraded(place, places);
+  const canUpdate = change.live.length > 0 && !isUnstarted;
+  const byHand = isUnstarted ? `let the upgrade finish, or import ${change.live[0]}` : `declare ${setting} again`;
+  const keep = canUpdate ? update : doing({ kind: "investigate" }, byHand);
   const liveReason = isImage ? "version-newer-than-declared" : "setting-not-revertible";
   return {
     place,

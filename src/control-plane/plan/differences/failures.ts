@@ -1,8 +1,8 @@
-// Finds what fails on a node, and which settings its errors and doctor's causes name. Stopped is not broken: a component fails only if
+// Finds what fails on a node, and which settings are blamed for it. Stopped is not broken: a component fails only if
 // it has been tried while everything that it needs was up.
 
-import { findCauses } from "../../../causes";
-import { settingsIn } from "../../../causes/errors/setting-rejected";
+import { diagnose } from "../../../causes";
+import { type Blame, blamesIn } from "../../../causes/blame";
 import { findFailedStarts, hasDependencies } from "../../../causes/failed-starts";
 import { vagueCauses } from "../../../causes/node-causes";
 import { withCurrentLogs } from "../../../causes/obstacles";
@@ -14,11 +14,11 @@ import { containersOf, type NodeObservation, observedNode, valueIn } from "../..
 import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { isAboutOthers } from "../../../nodes/previous-crash";
-import { manifestPod } from "../changes/live-pod";
 import { type FileNode, isPod, isWorking, memberOf, podRunners, runsPods, statusOf } from "../files/components";
 import { driftFinding } from "../report/drift-finding";
 import type { Difference } from "./difference";
-import { withoutVictims } from "./naming";
+
+export type ComponentBlame = Blame & { readonly of: string };
 
 export interface Failures {
   /** The services and pods that fail by themselves, and not for a known cause outside their settings. */
@@ -27,13 +27,9 @@ export interface Failures {
   readonly undecided: readonly string[];
   /** The services and pods that do not start, for any reason. */
   readonly down: readonly string[];
-  /** Component -> its last error. */
-  readonly errors: ReadonlyMap<string, string>;
-  /** What doctor says about the components that do not start, and about the API requests that fail. */
-  readonly ofStarts: string;
-  readonly ofRequests: string;
-  /** Component -> the settings that an error of its kind is about. Any one of them may be wrong. */
-  readonly subjects: ReadonlyMap<string, string>;
+  /** What the components' errors and doctor's causes blame for the failed starts, and for the failed API requests. */
+  readonly ofStarts: readonly ComponentBlame[];
+  readonly ofRequests: readonly ComponentBlame[];
 }
 
 /** A component that is not ready after this time is worth a diagnosis. */
@@ -46,9 +42,6 @@ const shortestRetrySeconds = 4;
 /** The causes that lie in a component's settings, but may not name the setting. */
 const ofSettings =
   /^((kubelet|runtime)-configuration-broken|cri-disabled|cgroup-driver|static-pod-path|cpu-manager-state|unit-setup-fails|setting-(invalid|rejected)|pod-refused|out-of-memory|probe-\w+)$/;
-
-/** Its errors may quote a directory that has worked. */
-const ofStoredData = "runtime-data-damaged";
 
 export function findFailures(
   at: FileNode,
@@ -70,67 +63,42 @@ export function findFailures(
   const slow = components.filter((name) => secondsUnready(name) >= unreadySeconds);
   const idle = components.filter((name) => isIdle(at, name));
   const exited = idle.filter((name) => containersOf(node, name)?.[0]?.state === "exited");
-  const causes = diagnose(
+  const starts = diagnoseNode(
     at,
     [...new Set([...down, ...slow, ...exited])].map((name) =>
       fault("start-failed", node.node, "it fails to start", { about: componentOfService(name) }),
     ),
   );
-  const ofStarts = causes.filter(isSpecific);
   const requests = at.drifts
     .filter(({ kind }) => kind === "api-check-failed" || kind === "node-unregistered")
     .map((drift) => driftFinding(drift));
   const causesOf = (name: string) =>
-    ofStarts.filter(({ about }) => about === "host" || about === componentOfService(name));
+    starts.causes.filter(({ about }) => about === "host" || about === componentOfService(name));
   const mayBeOfSettings = (name: string): boolean => causesOf(name).every(({ code = "" }) => ofSettings.test(code));
   const failing = [
     ...down.filter((name) => wasTriedSince(at, name, since(name))),
     ...slow.filter((name) => secondsUnready(name) >= controlPlane.containerStartTimeoutSeconds),
   ].filter(mayBeOfSettings);
   const hasAlarm = (answered(valueIn(node.etcd)?.alarms) ?? []).some(({ alarm }) => alarm === "NOSPACE");
-  const subjectsOf = (name: string): string =>
-    causes
-      .filter(({ about, code = "" }) => about === componentOfService(name) && ofSettings.test(code))
-      .map(({ cause, evidence = "" }) => settingsIn(name, `${cause} ${evidence}`) ?? "")
-      .join(" ");
-  const ofCauses = ofStarts.flatMap((cause) => {
-    const { about = "", evidence = "", code } = cause;
-    const text = textOf([cause]).replace(settingsIn(about, evidence) ?? "", "");
-    return about === "host" || code === ofStoredData ? [] : withoutVictims(text, manifestPod(node, about));
-  });
-  const errorOf = (name: string): string =>
-    causesOf(name).some(({ code }) => code === ofStoredData)
-      ? ""
-      : withoutVictims(lastErrorOf(at, name), manifestPod(node, name));
+  const ofErrors = components.flatMap((of) => blamesIn(lastErrorOf(at, of)).map((blame) => ({ of, ...blame })));
+  const ofAlarm = hasAlarm ? [{ of: memberOf(at) ?? "etcd", settings: ["--quota-backend-bytes"] }] : [];
   return {
     failing,
     undecided: idle.filter((name) => !failing.includes(name) && mayBeOfSettings(name)),
     down,
-    errors: new Map(components.map((name) => [name, errorOf(name)])),
-    ofStarts: [...ofCauses, hasAlarm ? "--quota-backend-bytes ETCD_QUOTA_BACKEND_BYTES" : ""].join("\n"),
-    ofRequests: textOf([...requests, ...diagnose(at, requests).filter(isSpecific)]),
-    subjects: new Map(components.map((name) => [name, subjectsOf(name)])),
+    ofStarts: [...starts.blames, ...ofErrors, ...ofAlarm],
+    ofRequests: diagnoseNode(at, requests).blames,
   };
 }
 
-function diagnose({ node, controlPlane }: FileNode, symptoms: readonly Finding[]): readonly Finding[] {
-  if (symptoms.length === 0) return [];
-  return findCauses([withCurrentLogs(node)], symptoms, controlPlane.manifestDirectory).filter(
-    ({ code, severity }) => severity === "fault" && code !== undefined,
+/** Leaves out the vague causes. They name whatever is unusual, and so is every deliberate change. */
+function diagnoseNode({ node, controlPlane }: FileNode, symptoms: readonly Finding[]) {
+  if (symptoms.length === 0) return { causes: [], blames: [] };
+  const { findings, blames } = diagnose([withCurrentLogs(node)], symptoms, controlPlane.manifestDirectory);
+  const causes = findings.filter(
+    ({ code, severity }) => severity === "fault" && code !== undefined && !vagueCauses.some((own) => own.code === code),
   );
-}
-
-/** The vague causes name whatever is unusual, and so is every deliberate change. */
-function isSpecific({ code }: Finding): boolean {
-  return !vagueCauses.some((cause) => cause.code === code);
-}
-
-/** Leaves out kubeadm's commands, whose flags are not the component's. */
-function textOf(findings: readonly Finding[]): string {
-  return findings
-    .map(({ cause, evidence = "", nextStep = "" }) => `${cause}\n${evidence}\n${nextStep}`)
-    .join("\n")
-    .replace(/`kubeadm [^`]*`( \([^)]*\))?/g, "");
+  return { causes, blames };
 }
 
 function lastErrorOf(at: FileNode, name: string): string {

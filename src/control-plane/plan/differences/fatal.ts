@@ -3,39 +3,63 @@
 import { posix } from "node:path";
 import { misleadsProbe } from "../../../causes/pods/probe-elsewhere";
 import { kubeletDriver } from "../../../causes/runtime/cgroup-driver";
-import { objectAt } from "../../../core/json";
+import { editDistance } from "../../../core/edit-distance";
+import { type JsonObject, objectAt, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { hostOfUrl } from "../../../core/url";
 import { identityFlags } from "../../../etcd/disagreements";
 import { isMembershipChange } from "../../../nodes/files/formats";
 import { observedUnit } from "../../../nodes/files/readers";
-import { valueIn } from "../../../nodes/observation";
+import { containersOf, valueIn } from "../../../nodes/observation";
+import { typoEditsMax } from "../../../nodes/plan/pod-diff";
+import { controlPlaneComponents } from "../../../nodes/pod";
 import { moveOf } from "../certificates/names";
 import { mainContainer, manifestPod } from "../changes/live-pod";
 import { declaredAt, readersAt } from "../files/changes";
 import { type FileNode, isWorking, memberOf } from "../files/components";
 import type { Difference } from "./difference";
-import { names } from "./naming";
-import { settingName, valuesOf } from "./stakes";
+import { keysOf, settingName, valuesOf } from "./setting";
 
 export function isFatal(change: PropertyChange, { at, part, subject, readers }: Difference): boolean {
   const { etcd, nodes } = at.controlPlane;
-  if (namesFormerHost(change, at) || splitsCgroupDrivers(change, at)) return true;
+  if (namesFormerHost(change, at) || splitsCgroupDrivers(change, at) || hidesManifests(change, at)) return true;
   if (part === "content" && declaredAt(at, subject)?.kind === "shared") {
     const members = Object.values(etcd?.members ?? {}).flatMap(({ peerUrl, clientUrl }) =>
       [peerUrl, clientUrl].map(hostOfUrl),
     );
-    const isOfNode = [...members, ...Object.keys(nodes), "localhost"].some(
-      (host) => host && names(host, { ...change, observed: undefined }),
-    );
+    const isOfNode = [...members, ...Object.keys(nodes), "localhost"].includes(keysOf(change).at(-1));
     return isOfNode || String(change.observed ?? "") === "";
   }
+  if (part === "content" && isSavedOnWindows(change)) return true;
   if (isMembershipChange(change) || (part === "manifest" && failsOwnProbe(change, at, subject))) return true;
+  if (part === "manifest" && (mistypesProgram(change, at, subject) || renamesPod(change, at, subject))) return true;
   const member = memberOf(at) ?? "etcd";
   if (!readers.includes(member)) return false;
-  const name = settingName(change).replace(/^(service-environment-)?etcd-/, "");
-  const isOfData = /(data|wal)-dir$/.test(name) || (/-volume/.test(name) && change.desired !== undefined);
+  const name = settingName(change).replace(/^--/, "");
+  const isOfData = /^(data|wal)-dir$/.test(name) || (/\.volume/.test(name) && change.desired !== undefined);
   return isOfData || (identityFlags.some((flag) => flag === name) && !isWorking(at, member));
+}
+
+/** The images of the control plane have one server each, so "etcdddd" is wrong even if a stopped kubelet has not tried it. */
+function mistypesProgram(
+  { path, observed, desired }: PropertyChange,
+  { node, declared }: FileNode,
+  pod: string,
+): boolean {
+  if (!path.endsWith(".command[0]") || desired !== pod || !["etcd", ...controlPlaneComponents].includes(pod))
+    return false;
+  const imageOf = (own: JsonObject = {}) => mainContainer(own, pod)?.image;
+  const isSameImage = imageOf(manifestPod(node, pod)) === imageOf(declared.staticPods[pod]);
+  const hasRun = containersOf(node, pod)?.some(
+    ({ state, command }) => state === "running" && command?.[0] === observed,
+  );
+  return isSameImage && hasRun !== true && editDistance(String(observed), pod) <= typoEditsMax;
+}
+
+/** Under another name, the declared pod never runs. A search and replace has put that name into the image and the command too. */
+function renamesPod({ observed, desired }: PropertyChange, { node }: FileNode, pod: string): boolean {
+  const name = textAt(manifestPod(node, pod), "metadata", "name") || pod;
+  return name !== pod && typeof observed === "string" && observed.replaceAll(name, () => pod) === desired;
 }
 
 /** The kubelet ends a container whose liveness probe keeps failing, although it may work until then. HTTP probes are anonymous. */
@@ -47,9 +71,21 @@ function failsOwnProbe(change: PropertyChange, { node }: FileNode, pod: string):
   return request.path !== undefined && request.httpHeaders === undefined;
 }
 
+/** A script does not run with a byte order mark or CRLF. A format that allows them shows no difference. */
+function isSavedOnWindows({ observed, desired }: PropertyChange): boolean {
+  return typeof observed === "string" && observed.replace(/^\uFEFF|\r$/g, "") === desired;
+}
+
+/** A kubelet that reads another directory runs none of the declared pods. */
+function hidesManifests(change: PropertyChange, { controlPlane }: FileNode): boolean {
+  const [live, declared] = valuesOf(change).map((path) => posix.resolve("/", path));
+  const isPodPath = ["staticPodPath", "--pod-manifest-path"].includes(settingName(change));
+  return isPodPath && live !== declared && declared === posix.resolve(controlPlane.manifestDirectory);
+}
+
 /** The running pods keep working when the kubelet and containerd use different drivers, but no new pod does. */
 function splitsCgroupDrivers(change: PropertyChange, at: FileNode): boolean {
-  if (!/(systemd-cgroup|cgroup-driver)$/.test(settingName(change))) return false;
+  if (!/(systemd_?cgroup|cgroup-?driver)$/i.test(settingName(change))) return false;
   const settingsOf = (reader: string): string =>
     (valueIn(at.node.files)?.files ?? [])
       .filter(({ path }) => readersAt(at, path).includes(reader))
@@ -68,7 +104,7 @@ function splitsCgroupDrivers(change: PropertyChange, at: FileNode): boolean {
   // Outside the declaration, an imported file may give containerd the kubelet's new driver.
   const imports = /^\s*imports *= *\[([^\]]*)/m.exec(config)?.[1]?.match(/[^\s"',]+/g) ?? [];
   const mayFollow =
-    settingName(change).endsWith("cgroup-driver") &&
+    /driver$/i.test(settingName(change)) &&
     imports.some((path) => declaredAt(at, posix.resolve("/etc/containerd", path)) === undefined);
   if (own === undefined || mayFollow || isOfOtherRuntime(change.path)) return false;
   const values = config

@@ -1,15 +1,14 @@
 // Decides which of a node's differences are faults, and which of their settings to repair.
 //
 //   evidence                                          repaired
-//   the reader has not loaded the difference          all of it, because that disturbs nothing
-//   the kubelet is loading it, and it is at stake     only what is known to be wrong, until the new pod has run
-//   an error or a cause names settings                those settings
-//   an error's file or subject has one change         that change, unless it protects access or running pods
-//   the reader fails, and nothing is at stake         all of it
+//   a cause or a rejection blames settings            those settings
+//   a setting is wrong for certain                    that setting
+//   the reader fails, and nothing is blamed           its ordinary settings
 //   the reader is stopped, or fails for other reasons nothing
 
 import type { PropertyChange } from "../../../core/property-diff";
 import { outdatedBecause } from "../../../nodes/container-diff";
+import { componentOfService } from "../../../nodes/declaration";
 import { isMembershipChange } from "../../../nodes/files/formats";
 import { readerStart } from "../../../nodes/files/readers";
 import { containersOf, type NodeObservation } from "../../../nodes/observation";
@@ -17,12 +16,12 @@ import { manifestOf } from "../../../nodes/plan/drift";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { containersIn } from "../../../nodes/pod";
 import { manifestPod } from "../changes/live-pod";
+import { declaredAt } from "../files/changes";
 import { type FileNode, isPod, podRunners, runsPods, statusOf } from "../files/components";
+import { type BlamedChange, findBlamed, hasNeverWorked } from "./blamed";
 import { type Difference, pendingWrite } from "./difference";
-import { type Failures, findFailures, isNewerThanError } from "./failures";
+import { type ComponentBlame, type Failures, findFailures, isNewerThanError } from "./failures";
 import { isFatal } from "./fatal";
-import { names, namesMount, singlesOut, subjectOf, withoutNamedItems } from "./naming";
-import { type Stake, settingName } from "./stakes";
 
 export interface Fault {
   /** Selects the settings to repair. */
@@ -38,17 +37,14 @@ export interface NodeFaults {
   /** The differences whose reader fails, with or without evidence against them. */
   readonly doubtful: readonly Difference[];
   readonly undecided: Failures["undecided"];
+  /** The files, images and addresses that a working change needs, and that the node has lost. */
+  readonly lost: ReadonlyMap<Difference, string>;
 }
 
-type StakeOf = (change: PropertyChange, difference: Difference) => Stake;
-
-type IsNamed = (text: string, change: PropertyChange, difference: Difference) => boolean;
+type IsOrdinary = (change: PropertyChange, difference: Difference) => boolean;
 
 /** The kubelet may need this long to stop the old pod of a changed manifest. */
 const podStopSeconds = 60;
-
-/** An error may also quote a file that cannot be opened, or advise a setting for it. */
-const ofContent = /invalid|validat|pars(e|ing)|unmarshal|decod|toml|yaml|json|unknown|unsupported/i;
 
 const whole: Fault = { isFaulty: () => true };
 
@@ -56,94 +52,92 @@ export function findFaults(
   at: FileNode,
   differences: readonly Difference[],
   observations: readonly NodeObservation[],
-  stakeOf: StakeOf,
+  isOrdinary: IsOrdinary,
 ): NodeFaults {
   const failures = findFailures(at, differences, observations);
   const arriving = differences.filter(
-    (difference) => isArriving(difference) && difference.changes.some((own) => stakeOf(own, difference) !== "none"),
+    (difference) => isArriving(difference) && difference.changes.some((own) => !isOrdinary(own, difference)),
   );
   const undecided = [...failures.undecided, ...arriving.map(({ subject }) => subject)];
-  const faults = new Map<Difference, Fault>();
   const open = differences.filter((difference) => !isBeingLoaded(difference));
-  const isNamedIn: IsNamed = (text, change, difference) =>
-    stakeOf(change, difference) === "none"
-      ? names(text, change)
-      : !isNewerThanError(difference) && singlesOut(text, change, difference, differences);
+  const lost = new Map<Difference, string>();
+  const blamedBy = (blames: readonly ComponentBlame[]): readonly BlamedChange[] =>
+    blames.flatMap((blame) =>
+      findBlamed(blame, readBy(blame.of, open)).filter(({ difference, change }) => {
+        if (isOrdinary(change, difference)) return true;
+        if (isNewerThanError(difference)) return false;
+        if (blame.isOfNode !== true) return true;
+        if (isDeclaredFile(at, blame.value) && change.desired === undefined) return false;
+        // guard: blame-setting-that-worked
+        if (!hasNeverWorked(difference)) {
+          if (blame.value !== undefined) lost.set(difference, blame.value);
+          return false;
+        }
+        return true;
+      }),
+    );
+  const blamed = blamedBy(failures.ofStarts);
+  const faults = new Map<Difference, Fault>();
   for (const difference of open) {
-    const isUntried = runsDeclaredPod(difference) && !arriving.includes(difference);
-    const fault = isUntried ? whole : findOwnFault(difference, failures, isNamedIn);
+    const fault = difference.part === "attributes" ? findModeFault(difference, failures) : faultOf(difference, blamed);
     if (fault !== undefined) faults.set(difference, fault);
   }
-  const broken = [...failures.down, ...failures.failing];
-  const doubtful = differences.filter(({ readers }) => readers.some((reader) => broken.includes(reader)));
   for (const component of failures.failing.filter((name) => !undecided.includes(name))) {
     const suspects = suspectsOf(at, component, differences, failures);
     if (isExplained(at, component, suspects, faults) || suspects.some(isBeingLoaded)) continue;
     for (const difference of suspects) {
-      const isOrdinary = difference.changes.every((change) => stakeOf(change, difference) === "none");
-      const blamed = onlySuspect(difference, failures).filter((change) => stakeOf(change, difference) === "unseen");
-      // The failure may have another cause, and a repair is not taken back. So there is no guessing.
-      if (isOrdinary) faults.set(difference, whole);
-      else if (blamed.length > 0 && !isNewerThanError(difference))
-        faults.set(difference, {
-          isFaulty: (change) => blamed.some(({ path }) => path === change.path),
-          pruned: (change) => withoutNamedItems(failures.errors.get(component) ?? "", change),
-        });
+      const isFaulty = (change: PropertyChange): boolean => isOrdinary(change, difference);
+      if (difference.changes.some(isFaulty)) faults.set(difference, { isFaulty });
     }
   }
-  if (faults.size > 0) return { faults, doubtful, undecided };
-  const suspected = open.find(
-    (own) => own.part !== "attributes" && own.changes.some((change) => isNamedIn(failures.ofRequests, change, own)),
-  );
-  if (suspected === undefined) return { faults, doubtful, undecided };
-  const isNamed = (change: PropertyChange): boolean => isNamedIn(failures.ofRequests, change, suspected);
-  // The reader runs now, and may not start with only some of the flags that belong together.
-  const families = suspected.changes
-    .filter((change) => change.flag !== undefined && isNamed(change))
-    .map((change) => familyOf(change, suspected));
-  const isFaulty = (change: PropertyChange): boolean =>
-    isNamed(change) || families.includes(familyOf(change, suspected));
-  return { faults: faults.set(suspected, { isFaulty, isSuspected: true }), doubtful, undecided };
+  const [suspected] = faults.size > 0 ? [] : blamedBy(failures.ofRequests);
+  const ofRequest = suspected && faultOf(suspected.difference, [suspected]);
+  if (suspected && ofRequest) faults.set(suspected.difference, { ...ofRequest, isSuspected: true });
+  const broken = [...failures.down, ...failures.failing];
+  const doubtful = [...new Set(broken.flatMap((component) => readBy(component, differences)))];
+  return { faults, doubtful, undecided, lost };
 }
 
-/** Returns the changes of one setting, if the error is about their file or their subject, and no other setting in it has changed. */
-function onlySuspect({ subject, readers, changes }: Difference, failures: Failures): readonly PropertyChange[] {
-  const subjects = readers.map((reader) => failures.subjects.get(reader)).join(" ");
-  const named = changes.filter((change) => subjectOf(subjects, change) !== undefined);
-  if (new Set(named.map((change) => subjectOf(subjects, change))).size === 1) return named;
-  const rejects = (error = ""): boolean => error.includes(subject) && ofContent.test(error.replaceAll(subject, ""));
-  const isRejected = subject.startsWith("/") && readers.some((name) => rejects(failures.errors.get(name)));
-  return isRejected && changes.length === 1 ? changes : [];
+/** An error of the kubelet or the runtime can be about the settings of either. */
+function readBy(component: string, differences: readonly Difference[]): readonly Difference[] {
+  const isOwn = (reader: string): boolean =>
+    componentOfService(reader) === componentOfService(component) || (runsPods(reader) && runsPods(component));
+  return differences.filter(({ readers }) => readers.some(isOwn));
 }
 
-function findOwnFault(
-  difference: Difference,
-  { errors, ofStarts, failing }: Failures,
-  isNamedIn: IsNamed,
-): Fault | undefined {
-  const { part, subject, readers, changes } = difference;
-  const evidence = [ofStarts, ...readers.map((reader) => errors.get(reader))].join("\n");
-  if (part === "attributes") {
-    const isDenied = /denied|not readable/i.test(evidence) && evidence.includes(subject);
-    const isDamage = changes.some(
-      ({ path, observed, desired }) => path === "label" || (path === "mode" && lacksOwnerRight(observed, desired)),
-    );
-    return isDenied || isDamage || readers.some((reader) => failing.includes(reader) && /denied/i.test(evidence))
-      ? whole
-      : undefined;
-  }
-  const isWrong = (change: PropertyChange): boolean =>
-    isFatal(change, difference) || isNamedIn(evidence, change, difference) || namesMount(evidence, change, difference);
+/** A declared file needs its own repair, which also helps an added setting that points at it. */
+function isDeclaredFile(at: FileNode, path: string | undefined): boolean {
+  if (path?.startsWith("/") !== true) return false;
+  const isBroken = at.drifts.some((drift) => drift.kind === "file-missing" && drift.path === path);
+  return isBroken || JSON.stringify(at.declared.staticPods).includes(`=${path}"`);
+}
+
+/** A file without changes is missing or cannot be parsed. */
+function faultOf(difference: Difference, all: readonly BlamedChange[]): Fault | undefined {
+  const { changes } = difference;
+  const blamed = all.filter((own) => own.difference === difference);
+  // The repair of a file compares it again, so a change is known by its path.
+  const find = (change: PropertyChange) => blamed.find((own) => own.change.path === change.path);
+  const isWrong = (change: PropertyChange): boolean => isFatal(change, difference) || find(change) !== undefined;
   // A volume's type must fit its path.
   const hostPathOf = ({ path }: PropertyChange): string | undefined => /^.*\.hostPath(?=\.)/.exec(path)?.[0];
   const volumes = changes.filter(isWrong).flatMap((change) => hostPathOf(change) ?? []);
   const isFaulty = (change: PropertyChange): boolean => isWrong(change) || volumes.includes(hostPathOf(change) ?? "");
-  const pruned = (change: PropertyChange) => withoutNamedItems(evidence, change);
+  const pruned = (change: PropertyChange) => find(change)?.pruned;
   return changes.length === 0 || changes.some(isFaulty) ? { isFaulty, pruned } : undefined;
 }
 
-function lacksOwnerRight(live: unknown, declared: unknown): boolean {
-  return (Number.parseInt(String(declared), 8) & ~Number.parseInt(String(live), 8) & 0o500) !== 0;
+function findModeFault({ at, subject, changes }: Difference, { ofStarts }: Failures): Fault | undefined {
+  const isKey = ["key", "issued"].includes(declaredAt(at, subject)?.kind ?? "");
+  const isWrong = ({ path, observed, desired }: PropertyChange): boolean =>
+    path === "label" ||
+    (path === "mode" && (lacksRights(observed, desired, 0o500) || (isKey && lacksRights(desired, observed, 0o077))));
+  return changes.some(isWrong) || ofStarts.some(({ denied }) => denied === subject) ? whole : undefined;
+}
+
+/** Checks whether `mode` lacks one of these rights that `other` has. */
+export function lacksRights(mode: unknown, other: unknown, rights: number): boolean {
+  return (Number.parseInt(String(other), 8) & ~Number.parseInt(String(mode), 8) & rights) !== 0;
 }
 
 /** Checks for a new manifest that the kubelet has yet to try, and may try by itself. */
@@ -216,10 +210,4 @@ function isExplained(
     [...faults.keys()].some(({ readers }) => matters(readers)) ||
     at.drifts.some((drift) => drift.kind === "file-missing" && matters(drift.readers))
   );
-}
-
-/** Flags with the same first word belong together, and so do the keys of one file. */
-function familyOf(change: PropertyChange, { part }: Difference): string {
-  const name = settingName(change).replace(/^spec-(containers-\d+-)?/, "");
-  return part === "manifest" ? (name.split("-")[0] ?? "").replace(/s$/, "") : "";
 }

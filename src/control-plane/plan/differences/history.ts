@@ -33,7 +33,8 @@ export function isEdit(difference: Difference, applied: LastApplied | undefined)
     const hasFiles = Object.keys(entries).some((key) => key.startsWith("/"));
     return hasFiles && at.declared.files?.[subject] !== undefined && entries[neverAppliedKey]?.[subject] === undefined;
   }
-  if (file === undefined || isFormerFile(entry, file)) return false;
+  // An edit that is still on trial has reached no other node, so going back from it is safe from any checkout.
+  if (file === undefined || (isFormerFile(entry, file) && entry.isAhead === undefined)) return false;
   // Other programs write the rest of a hosts file.
   const isUnchanged = file.kind === "shared" || entry.live === undefined || isAsApplied(entry, at.node, subject);
   return isUnchanged && entry.declared !== entryDigest(file);

@@ -1,7 +1,7 @@
 // Classifies each difference as a fault, an edit or a working change. `up` repairs the faults first, then applies the edits, and reverts
 // the working changes that have no risk.
 
-import { isJsonObject, type JsonObject } from "../../../core/json";
+import { isJsonObject, type JsonObject, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { isManifestDrift } from "../../../nodes/drift";
@@ -10,19 +10,16 @@ import { observedFile } from "../../../nodes/files/readers";
 import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { observedNode } from "../../../nodes/observation";
 import { diffNode, podChanges } from "../../../nodes/plan/drift";
-import { isReloaded } from "../../../nodes/plan/file-drift";
-import { controlPlaneComponents } from "../../../nodes/pod";
 import type { Comparison } from "../changes/live-changes";
 import { manifestPod } from "../changes/live-pod";
 import { type FileNode, fileNodes, isPod, isWorking } from "../files/components";
-import { runsDeclaredFiles } from "../files/loaded";
 import { type Difference, isVersionChange, leavesOf, listDifferences } from "./difference";
 import { type Fault, findFaults } from "./faults";
 import { isEdit } from "./history";
-import { beforePause, withProtectiveFlags } from "./lost-manifests";
+import { beforePause, fromWorkingCopy } from "./lost-manifests";
 import { repairPod, repairSyntax, repairText } from "./partial-repair";
-import { isProvenByPeer, type RiskyChange, refuseRevert } from "./reverts";
-import { type Stake, stakeOf, valuesOf } from "./stakes";
+import { isOrdinaryDrift, refuseRevert } from "./reverts";
+import { valuesOf } from "./setting";
 import { withoutUnprovenEdit } from "./unproven-edits";
 
 export interface Verdict {
@@ -44,6 +41,8 @@ export interface Verdict {
 export interface ClassifyFacts {
   /** The pods and files whose revert another rule has refused. */
   readonly isRefused: (node: string, subject: string) => boolean;
+  /** The upgraded pods. They differ only by the declared settings that the upgrade has dropped, which come back like an edit. */
+  readonly isMerged: (node: string, pod: string) => boolean;
   /** The settings whose revert another rule has allowed. */
   readonly released: readonly LiveChange[];
   /**
@@ -76,9 +75,9 @@ export function classify(comparison: Comparison, facts: ClassifyFacts): readonly
       const earlier = facts.keptPods.has(key) ? facts.keptPods.get(key) : beforePause(difference, comparison.applied);
       // A peer that was down when the manifest was held may have shown since that the declared one works.
       const isAtStake = (change: PropertyChange): boolean =>
-        !hasOwnRule(change, difference, facts) && stakeAmong(nodes, change, difference) !== "none";
+        !hasOwnRule(change, difference, facts) && !isOrdinaryDrift(change, difference, nodes);
       const isStillHeld = earlier && podChanges(earlier, at.declared.staticPods[pod] ?? {}).some(isAtStake);
-      const kept = isStillHeld ? earlier : withProtectiveFlags(at, pod, held, nodes, observations);
+      const kept = isStillHeld ? earlier : fromWorkingCopy(difference, held, nodes);
       const repair =
         withoutUnprovenEdit(at, pod, kept ?? at.declared.staticPods[pod] ?? {}, nodes, comparison.applied) ?? kept;
       return repair === undefined ? [] : [{ difference, kind: "fault", repair }];
@@ -105,27 +104,26 @@ function classifyNode(
   const { applied, observations, consents } = comparison;
   const differences = listDifferences(at).filter(({ subject }) => !facts.isRefused(at.node.node, subject));
   if (differences.length === 0) return [];
-  const edits = differences.filter((difference) => isEdit(difference, applied));
-  const stake = (change: PropertyChange, difference: Difference): Stake => {
-    if (edits.includes(difference) || isUnloaded(difference, comparison) || hasOwnRule(change, difference, facts))
-      return "none";
-    return stakeAmong(nodes, change, difference);
-  };
-  const riskyIn = (difference: Difference, changes = difference.changes): readonly RiskyChange[] =>
-    changes.flatMap((change) => {
-      const own = stake(change, difference);
-      return own === "none" ? [] : [{ change, stake: own }];
-    });
+  const edits = differences.filter((own) => isEdit(own, applied) || facts.isMerged(at.node.node, own.subject));
+  const isOrdinary = (change: PropertyChange, difference: Difference, others?: readonly PropertyChange[]): boolean =>
+    edits.includes(difference) ||
+    hasOwnRule(change, difference, facts) ||
+    isOrdinaryDrift(change, difference, nodes, others);
+  const riskyIn = (difference: Difference, changes = difference.changes): readonly PropertyChange[] =>
+    withoutIdleMounts(
+      changes.filter((change) => !isOrdinary(change, difference, changes)),
+      difference,
+    );
   // A file that is new in the declaration goes with the manifest that names it.
   const isNew = (difference: Difference): boolean =>
     edits.includes(difference) && observedFile(at.node, difference.subject)?.state === "missing";
   const present = differences.filter(
     (difference) => !isNew(difference) || difference.readers.some((reader) => isFailingWithout(at, reader)),
   );
-  const { faults, doubtful, undecided } = findFaults(at, present, observations, stake);
+  const { faults, doubtful, undecided, lost } = findFaults(at, present, observations, isOrdinary);
   const isRisky = (difference: Difference): boolean => !faults.has(difference) && riskyIn(difference).length > 0;
   const [mode, ...modes] = differences.filter((difference) => difference.part === "attributes" && isRisky(difference));
-  const ofModes = mode && refuseRevert([mode, ...modes], riskyIn(mode), false, consents);
+  const ofModes = mode && refuseRevert([mode, ...modes], riskyIn(mode), consents);
   return differences.map((difference): Verdict => {
     const fault = faults.get(difference);
     if (fault !== undefined) {
@@ -136,22 +134,26 @@ function classifyNode(
     }
     const isWanted = edits.includes(difference) || difference.changes.some(isVersionChange);
     const awaited = difference.part === "attributes" ? [] : difference.readers.filter((pod) => undecided.includes(pod));
-    if (!isRisky(difference)) {
-      if (isWanted) return { difference, kind: "edit" };
-      return { difference, kind: difference.isUntried ? "fault" : "working-change", awaited };
-    }
+    if (!isRisky(difference))
+      return isWanted ? { difference, kind: "edit" } : { difference, kind: "working-change", awaited };
     const isDoubtful = doubtful.includes(difference);
     const refusal =
       difference.part === "attributes"
         ? ofModes
-        : refuseRevert([difference], riskyIn(difference), isDoubtful, consents);
+        : refuseRevert([difference], riskyIn(difference), consents, { isDoubtful, lost: lost.get(difference) });
     return { difference, kind: "working-change", isRisky: true, refusal, isDoubtful, awaited };
   });
 }
 
-function stakeAmong(nodes: readonly FileNode[], change: PropertyChange, difference: Difference): Stake {
-  const own = stakeOf(change, difference);
-  return own === "unseen" && isProvenByPeer(change, difference, nodes) ? "none" : own;
+/** An added volume goes with the reverted flag that points into it, unless a flag that stays does so too. */
+function withoutIdleMounts(kept: readonly PropertyChange[], { changes }: Difference): readonly PropertyChange[] {
+  const added = changes.filter(({ path, desired }) => /\.volume(s|Mounts)\[\d+\]$/.test(path) && desired === undefined);
+  const idle = added.flatMap(({ observed }) => {
+    const mountPath = textAt(observed, "mountPath");
+    const users = changes.filter((own) => own.flag && `${valuesOf(own)[0]}/`.startsWith(`${mountPath}/`));
+    return users.length > 0 && !users.some((own) => kept.includes(own)) ? textAt(observed, "name") : [];
+  });
+  return kept.filter((change) => !added.includes(change) || !idle.includes(textAt(change.observed, "name")));
 }
 
 function isFailingWithout(at: FileNode, reader: string): boolean {
@@ -167,18 +169,26 @@ function isFailingWithout(at: FileNode, reader: string): boolean {
 function partialRepair(
   difference: Difference,
   { isFaulty, pruned }: Fault,
-  riskyIn: (difference: Difference, changes?: readonly PropertyChange[]) => readonly RiskyChange[],
+  riskyIn: (difference: Difference, changes?: readonly PropertyChange[]) => readonly PropertyChange[],
 ): JsonObject | string | undefined {
   const { at, part, subject, changes } = difference;
-  const lists = riskyIn(difference, changes.filter(isFaulty)).flatMap(({ change }) => {
+  const lists = riskyIn(difference, changes.filter(isFaulty)).flatMap((change) => {
     const [[items], kept] = [valuesOf(change), pruned?.(change)];
     return kept === undefined ? [] : [{ change, prune: (text: string) => text.replaceAll(items.trim(), kept) }];
   });
   if (part === "manifest") {
     const [live = {}, declared = {}] = [manifestPod(at.node, subject), at.declared.staticPods[subject]];
-    const isAtStake = lists.length > 0 || riskyIn(difference).some(({ change }) => !isFaulty(change));
+    const kept = riskyIn(
+      difference,
+      changes.filter((change) => !isFaulty(change)),
+    );
+    // The ordinary settings go back too. Without its --authorization-config, an API server needs its --authorization-mode again.
+    const reverted = changes.filter(
+      (change) => !kept.includes(change) && (isFaulty(change) || !isVersionChange(change)),
+    );
+    const isAtStake = lists.length > 0 || kept.length > 0;
     // A list may follow its flag as a separate argument. That flag stays.
-    const repairs = changes.filter(isFaulty).flatMap((change) => {
+    const repairs = reverted.flatMap((change) => {
       const list = lists.find((own) => own.change === change);
       if (list !== undefined) return { ...change, desired: list.prune(String(change.observed)) };
       return change.flag !== undefined && lists.some((own) => own.change.flag === change.flag) ? [] : change;
@@ -198,17 +208,6 @@ function partialRepair(
   const rest = text === undefined || text === live ? undefined : diffFile(subject, text, file.content);
   const left = rest?.kind === "differs" ? rest.changes.flatMap(leavesOf) : [];
   return riskyIn(difference, left).length > 0 && !(changes.length > 0 && left.some(isFaulty)) ? text : undefined;
-}
-
-/** Checks for a file whose declared content the running process is known to have. */
-function isUnloaded({ at, part, subject, readers }: Difference, { applied }: Comparison): boolean {
-  // A pod that is not a Kubernetes component may reload anything.
-  const isReloadable = isReloaded(observedFile(at.node, subject));
-  const mayReload = (reader: string): boolean =>
-    isPod(at, reader) && (isReloadable || !controlPlaneComponents.includes(reader));
-  const isKnown = (reader: string): boolean =>
-    !mayReload(reader) && runsDeclaredFiles(at.node, at.declared, reader, applied);
-  return part === "content" && readers.length > 0 && readers.every(isKnown);
 }
 
 /** Versions, the flags that stored data depends on, and the manifests captured from a broken cluster have rules of their own. */

@@ -1,20 +1,22 @@
 // Chooses what to write in place of a lost manifest. The declared one could bring back access that a working change has closed.
 
-import type { JsonObject } from "../../../core/json";
+import { type JsonObject, objectAt, objectsAt, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
-import type { LastApplied, LiveChange } from "../../../nodes/live-change";
-import { containersOf, type NodeObservation } from "../../../nodes/observation";
+import { hostOfUrl } from "../../../core/url";
+import type { LastApplied } from "../../../nodes/live-change";
+import { containersOf } from "../../../nodes/observation";
 import { podChanges } from "../../../nodes/plan/drift";
-import { containersIn } from "../../../nodes/pod";
-import { adoptLiveChanges } from "../changes/adopt";
+import { isSameSetting } from "../../../nodes/plan/pod-diff";
+import { containerFlag, containersIn } from "../../../nodes/pod";
 import { isPodEdited } from "../changes/applied-pods";
-import { flagValues } from "../changes/flag-rules";
 import { mainContainer, manifestPod, pausedPod } from "../changes/live-pod";
 import { type FileNode, isWorking } from "../files/components";
+import { isShared } from "../gate/unproven";
+import { hasValue } from "./blamed";
 import { type Difference, isVersionChange } from "./difference";
 import { isFatal } from "./fatal";
 import { repairPod } from "./partial-repair";
-import { stakeOf } from "./stakes";
+import { isOrdinaryDrift } from "./reverts";
 
 /**
  * Returns the manifest that an interrupted run has paused, with the declared version and without the settings that are wrong for certain.
@@ -32,58 +34,65 @@ export function beforePause(difference: Difference, applied: LastApplied | undef
 }
 
 /**
- * Returns the declared Pod with the protective flags that its container still runs with, or that all of its working peers have.
- * `held` are the working changes that `up` does not revert.
+ * Returns the Pod that the lost manifest's container still runs, or else that of a working peer, if it has working changes. One source
+ * gives all of them: a mix could have two flags that contradict each other. `held` are the working changes that `up` does not revert.
  */
-export function withProtectiveFlags(
-  at: FileNode,
-  pod: string,
+// guard: lost-manifest-without-working-changes
+export function fromWorkingCopy(
+  difference: Difference,
   held: readonly Difference[],
   nodes: readonly FileNode[],
-  observations: readonly NodeObservation[],
 ): JsonObject | undefined {
+  const { at, subject: pod } = difference;
   const declared = at.declared.staticPods[pod] ?? {};
-  const main = mainContainer(declared, pod) ?? {};
-  const running = containersOf(at.node, pod)?.find(({ name, state }) => name === main.name && state === "running");
-  const peers = nodes.filter((peer) => peer !== at && pod in peer.declared.staticPods && isWorking(peer, pod));
-  const sources =
-    running?.command === undefined
-      ? peers.map((peer) => ({
-          node: peer.node.node,
-          container: mainContainer(manifestPod(peer.node, pod) ?? {}, pod) ?? {},
-          changes: held.find((own) => own.at === peer && own.subject === pod)?.changes ?? [],
-        }))
-      : [
-          {
-            node: at.node.node,
-            container: { command: running.command },
-            changes: changesOf(running.command, declared, main),
-          },
-        ];
-  const [first] = sources;
-  const difference: Difference = {
-    at,
-    part: "manifest",
-    subject: pod,
-    readers: [pod],
-    changes: [],
-    changedAtSeconds: undefined,
-  };
-  const changes = (first?.changes ?? []).flatMap((change): readonly LiveChange[] => {
-    const { flag } = change;
-    if (first === undefined || flag === undefined || stakeOf(change, difference) !== "access") return [];
-    const live = flagValues(first.container, flag);
-    if (sources.some(({ container }) => String(flagValues(container, flag)) !== String(live))) return [];
-    const place = { node: at.node.node, pod, container: String(main.name), seenOn: first.node };
-    return [{ ...place, setting: flag, live, declared: flagValues(main, flag), risk: "" }];
-  });
-  if (changes.length === 0) return undefined;
-  return adoptLiveChanges(at.controlPlane, changes, observations).nodes[at.node.node]?.staticPods[pod];
+  const peers = nodes
+    .filter((peer) => peer !== at && pod in peer.declared.staticPods && isWorking(peer, pod))
+    .map((peer) => ({ peer, changes: held.find((own) => own.at === peer && own.subject === pod)?.changes ?? [] }));
+  // A change that only some peers have may belong to those nodes.
+  const [plainest] = peers.sort((a, b) => a.changes.length - b.changes.length);
+  const running = runningPod(difference);
+  if (running !== undefined) {
+    const changes = podChanges(running, declared);
+    return changes.every((change) => isOrdinaryDrift(change, { ...difference, changes }, nodes)) ? undefined : running;
+  }
+  const source = plainest && manifestPod(plainest.peer.node, pod);
+  if (plainest === undefined || source === undefined || plainest.changes.length === 0) return undefined;
+  const isOfEveryNode = (change: PropertyChange): boolean =>
+    isShared(change, plainest.peer.declared.staticPods[pod], declared) &&
+    !addressesIn(source).some((address) => hasValue(change, address));
+  const wanted = plainest.changes.filter(isOfEveryNode);
+  const changes = podChanges(declared, source).filter((change) => wanted.some((own) => isSameSetting(own, change)));
+  return changes.length === 0 ? undefined : repairPod(declared, source, changes);
 }
 
-function changesOf(command: readonly string[], declared: JsonObject, main: JsonObject): readonly PropertyChange[] {
+/** Returns the addresses that belong to the Pod's node. */
+function addressesIn(pod: JsonObject): readonly string[] {
+  const values = ["--advertise-address", "--advertise-client-urls"].flatMap((flag) => containerFlag(pod, flag) ?? []);
+  return values.map((value) => hostOfUrl(value) ?? value);
+}
+
+/** Returns the declared Pod with the command of its running container, and the volumes that its added paths need. */
+function runningPod({ at, subject: pod }: Difference): JsonObject | undefined {
+  const declared = at.declared.staticPods[pod] ?? {};
+  const main = mainContainer(declared, pod) ?? {};
+  const { command, hostPaths = [] } =
+    containersOf(at.node, pod)?.find(({ name, state }) => name === main.name && state === "running") ?? {};
   // The runtime's command has the image's entrypoint, and the values of variables.
-  if (main.command === undefined || main.args !== undefined || JSON.stringify(main.command).includes("$(")) return [];
-  const containers = containersIn(declared).map((own) => (own === main ? { ...own, command: [...command] } : own));
-  return podChanges({ ...declared, spec: { ...(declared.spec as JsonObject), containers } }, declared);
+  const isComparable = main.command !== undefined && main.args === undefined;
+  if (command === undefined || !isComparable || JSON.stringify(main.command).includes("$(")) return undefined;
+  const volumes = objectsAt(declared, "spec", "volumes");
+  const added = hostPaths
+    .filter((path) => !volumes.some((volume) => textAt(volume, "hostPath", "path") === path))
+    .filter((path) => command.some((word) => `${word}/`.includes(`=${path}/`)))
+    .map((path, index) => ({ name: `recovered-${index}`, path }));
+  const mounts = [...objectsAt(main, "volumeMounts"), ...added.map(({ name, path }) => ({ name, mountPath: path }))];
+  const container = { ...main, command: [...command], ...(added.length > 0 && { volumeMounts: mounts }) };
+  const spec = {
+    ...objectAt(declared, "spec"),
+    containers: containersIn(declared).map((own) => (own === main ? container : own)),
+    ...(added.length > 0 && {
+      volumes: [...volumes, ...added.map(({ name, path }) => ({ name, hostPath: { path } }))],
+    }),
+  };
+  return { ...declared, spec };
 }

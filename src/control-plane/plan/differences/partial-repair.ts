@@ -7,7 +7,8 @@ import { diffFile, parseFile } from "../../../nodes/files/formats";
 import { alignPieces, type Piece } from "../../../nodes/files/formats/lines";
 import { alignPod } from "../../../nodes/plan/canonical-pod";
 import { leavesOf } from "./difference";
-import { accessFile } from "./stakes";
+
+const accessFile = /^kind: *"?(Policy|(Auth\w+|Admission|PodSecurity)Configuration)\b/m;
 
 type Test = (change: PropertyChange) => boolean;
 

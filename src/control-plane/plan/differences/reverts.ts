@@ -1,4 +1,4 @@
-// Refuses the revert of a working change that has a risk. The refusal holds that change alone.
+// Tells ordinary drift from the working changes whose revert needs consent, and refuses those. The refusal holds that change alone.
 
 import { advice, commandFor } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
@@ -7,6 +7,7 @@ import { countText } from "../../../core/count";
 import type { PropertyChange } from "../../../core/property-diff";
 import { apiResultsOf } from "../../../nodes/api/failures";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
+import { componentOfService } from "../../../nodes/declaration";
 import { isFileDrift } from "../../../nodes/files/drift";
 import { diffFile } from "../../../nodes/files/formats";
 import { unreadFiles } from "../../../nodes/plan/file-drift";
@@ -15,25 +16,44 @@ import { fileFacts } from "../changes/applied-files";
 import { declaredAt } from "../files/changes";
 import { type FileNode, isWorking, memberOf } from "../files/components";
 import { isShared } from "../gate/unproven";
-import { type Difference, describeDifference } from "./difference";
-import type { Stake } from "./stakes";
-
-export interface RiskyChange {
-  readonly change: PropertyChange;
-  readonly stake: Exclude<Stake, "none">;
-}
-
-/** The worst comes first. */
-const harms: Readonly<Record<RiskyChange["stake"], string>> = {
-  access: "may weaken access control or auditing",
-  pods: "may end running pods",
-  unseen: "has an effect that `up` cannot check, and no working node has the declared value",
-};
+import { type Difference, describeDifference, leavesOf } from "./difference";
+import { lacksRights } from "./faults";
+import { isOrdinary, isTuning } from "./ordinary";
 
 const namesMax = 3;
 
+/** Checks whether a change can be reverted without consent. `others` are the changes of its manifest that stay. */
+export function isOrdinaryDrift(
+  change: PropertyChange,
+  difference: Difference,
+  nodes: readonly FileNode[],
+  others = difference.changes,
+): boolean {
+  const { at, part, subject, readers } = difference;
+  if (part === "attributes") return !isTighter(change);
+  if (part === "manifest" && isLostMount(change)) return true;
+  const components = readers.map((reader) => (reader === memberOf(at) ? "etcd" : componentOfService(reader)));
+  const holdsForAll = (test: (component: string, leaf: PropertyChange) => boolean): boolean =>
+    components.length > 0 && leavesOf(change).every((leaf) => components.some((component) => test(component, leaf)));
+  if (holdsForAll((component, leaf) => isOrdinary(component, leaf, others))) return true;
+  const isHostsEntry = declaredAt(at, subject)?.kind === "shared";
+  return (isHostsEntry || holdsForAll(isTuning)) && isProvenByPeer(change, difference, nodes);
+}
+
+/** A declared volume comes back with the settings that need it. */
+function isLostMount({ path, observed }: PropertyChange): boolean {
+  return /\.volume(s|Mounts)(\[\d+\])?$/.test(path) && observed === undefined;
+}
+
+/** A mode that takes a right away from the owner, such as the right to execute a program, is damage. */
+function isTighter({ path, observed, desired }: PropertyChange): boolean {
+  const isRoot = (owner: unknown): boolean => /^(root|0):/.test(String(owner));
+  if (path === "owner") return isRoot(observed) && !isRoot(desired);
+  return path === "mode" && !lacksRights(desired, observed, 0o7777) && !lacksRights(observed, desired, 0o500);
+}
+
 /** Checks whether another node works with the declared value of this setting today. */
-export function isProvenByPeer(change: PropertyChange, difference: Difference, nodes: readonly FileNode[]): boolean {
+function isProvenByPeer(change: PropertyChange, difference: Difference, nodes: readonly FileNode[]): boolean {
   const { at, part, subject, readers } = difference;
   return nodes.some((peer) => {
     const hasFailedRequest = peer.drifts.some(({ kind }) => kind === "api-check-failed");
@@ -79,31 +99,33 @@ function runsSameFile(peer: FileNode, change: PropertyChange, { at, subject }: D
   );
 }
 
-/** Returns undefined if the operator has accepted the risk. `differences` are one manifest or file, or all tighter modes of a node. */
+/** Returns undefined if the operator has accepted the risk, or the program is the only truth. `differences` are one manifest or file, or all tighter modes of a node. */
 // guard: revert-working-change
 export function refuseRevert(
   differences: readonly [Difference, ...Difference[]],
-  risky: readonly RiskyChange[],
-  isDoubtful: boolean,
+  risky: readonly PropertyChange[],
   consents: Consents,
+  { isDoubtful = false, lost }: { readonly isDoubtful?: boolean; readonly lost?: string | undefined } = {},
 ): ChangeBlocker | undefined {
   const [{ at, part, subject, readers }] = differences;
+  if (at.controlPlane.revertWorkingChanges === true) return undefined;
   const where = at.node.node;
-  const [, harm] = Object.entries(harms).find(([stake]) => risky.some((own) => own.stake === stake)) ?? [];
   const paths = differences.map((own) => own.subject);
   const what = describeDifference({ part, subject: paths.length === 1 ? subject : countText(paths.length, "file") });
-  const settings = part === "attributes" ? paths : risky.map(({ change }) => change.flag ?? change.path);
+  const settings = part === "attributes" ? paths : risky.map((change) => change.flag ?? change.path);
   const named = part === "attributes" && paths.length === 1 ? "" : ` (${listText([...new Set(settings)])})`;
-  const failure = isDoubtful ? `; ${readers.join(" or ")} fails, but no error names a setting` : "";
+  const why = lost === undefined ? ", but no error rejects a setting" : ` without ${lost}, which it has had before`;
+  const failure = isDoubtful ? `; ${readers.join(" or ")} fails${why}` : "";
+  const repair = lost === undefined ? "fix the cause of the error" : `bring back ${lost}`;
   const refusal: ChangeBlocker = {
     reason: "revert-needs-consent",
     where,
-    message: `node ${where}: not reverting ${what}${named}: that ${harm}${failure}`,
+    message: `node ${where}: not reverting ${what}${named}: the change may be deliberate${failure}`,
     nextStep: isDoubtful
-      ? advice`fix the cause of the error on the node, and run ${commandFor({ kind: "up" })}`
+      ? advice`${repair} on the node, and run ${commandFor({ kind: "up" })}`
       : advice`to keep the change, run ${commandFor({ kind: "update-declaration" })}`,
   };
-  const summary = `revert ${what}, which ${harm}`;
+  const summary = `revert ${what}${named}, although the change may be deliberate`;
   const file = declaredAt(at, subject);
   const changed = differences.map((own) => `${own.subject} ${own.changedAtSeconds}`);
   const risk: Risk =

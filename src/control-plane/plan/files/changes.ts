@@ -26,6 +26,7 @@ import {
   isWorking,
   memberOf,
   openRecords,
+  podRunners,
   runsPods,
   statusOf,
 } from "./components";
@@ -186,7 +187,8 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
   const loading = readers.filter((reader) => !isWorking(at, reader) || !hasContent(reader));
   const { revert, keepsAttributes } = choiceFor(at, path, sources);
   const proof = revert === "risky" ? undefined : lastApplied;
-  const restart = [...loading, ...(file?.kind === "configuration" ? canaryFor(at, loading, proof) : [])];
+  const canary = file?.kind === "configuration" ? canaryFor(at, loading, proof) : [];
+  const restart = [...loading, ...driverClients(at, write, loading), ...canary];
   const affected = new Set([...affectedBy(at, restart), ...exposedTo(at, path, sources, revert !== undefined)]);
   const working = [...affected].filter((component) => isWorking(at, component) && !lacksApiServer(at, component));
   const earlier = openRecords(at).find((record) => record.path === path);
@@ -220,6 +222,15 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
           ...(!keepsAttributes && attributesOf(at, path)),
         };
   return { path, step, readers, restart, atRisk: valuable(at, working) };
+}
+
+/** The kubelet asks the runtime for its cgroup driver only when it starts. With an outdated answer, it starts no new pod. */
+// guard: restart-runtime-without-kubelet
+function driverClients(at: FileNode, { path, source }: FileWrite, loading: readonly string[]): readonly string[] {
+  if (loading.includes("kubelet") || !loading.some(runsPods) || !podRunners(at).includes("kubelet")) return [];
+  const driverIn = (text = "") => String(text.match(/^[ \t]*(SystemdCgroup|cgroup_manager)\b.*/gim)).replace(/\s/g, "");
+  const wanted = source?.kind === "text" ? source.text : "";
+  return driverIn(observedFile(at.node, path)?.text) === driverIn(wanted) ? [] : ["kubelet"];
 }
 
 /** Returns a pod to recreate. New settings of the kubelet or the runtime may leave running pods alone, and break every new one. */

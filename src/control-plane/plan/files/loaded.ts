@@ -3,6 +3,7 @@
 
 import { type Finding, note } from "../../../core/finding";
 import { sortKeys } from "../../../core/json";
+import { memoized } from "../../../core/memoized";
 import type { NodeDeclaration } from "../../../nodes/declaration";
 import type { NodeDrift } from "../../../nodes/drift";
 import { podsMounting } from "../../../nodes/files/mounts";
@@ -16,7 +17,14 @@ import type { ControlPlaneDeclaration } from "../../declaration";
 type Applied = LastApplied | undefined;
 
 /** Identifies the declared configuration of a node, or of one reader. */
-export function configurationDigest({ files = {} }: NodeDeclaration, reader?: string): string {
+export function configurationDigest(declared: NodeDeclaration, reader?: string): string {
+  return digestsOf(declared).getOrInsertComputed(reader, () => digestOf(declared, reader));
+}
+
+// Each change of a file asks for these.
+const digestsOf = memoized((_declared: NodeDeclaration) => new Map<string | undefined, string>());
+
+function digestOf({ files = {} }: NodeDeclaration, reader: string | undefined): string {
   const entries = Object.entries(files)
     .filter(([, file]) => reader === undefined || readersOf(file).includes(reader))
     .flatMap(([path, file]) => {

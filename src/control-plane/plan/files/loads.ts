@@ -15,6 +15,7 @@ import {
   runsPods,
   statusOf,
 } from "./components";
+import { manifestPathOf } from "./manifests";
 
 /** A file that was written, or is about to be. */
 export type Written = Pick<FileRecord, "path" | "writtenAtSeconds"> & {
@@ -54,8 +55,9 @@ export function planLoads(at: FileNode, written: readonly Written[], isRenewing 
           pods.set(reader, { reason: proof, recreatesSandbox: true });
       } else if (!getsNewContainer(at, reader, writtenAtSeconds)) {
         if (isOld && !isMember) pods.set(reader, pods.get(reader) ?? { reason });
-        // The kubelet keeps its back-off of up to five minutes in memory.
-        if (isBackingOff(at, reader, writtenAtSeconds) && !services.has("kubelet"))
+        // The kubelet keeps its back-off of up to five minutes in memory. A new manifest is a new pod, which has none.
+        const isNewPod = path === manifestPathOf(at, reader);
+        if (!isNewPod && isBackingOff(at, reader, writtenAtSeconds) && !services.has("kubelet"))
           services.set("kubelet", `${reason} without waiting for its crash back-off`);
       }
     }

@@ -5,6 +5,7 @@ import { acceptRisks, advice } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import type { NamedRisk, Risk } from "../../../core/consent/risk";
 import { type Finding, note } from "../../../core/finding";
+import { memoized } from "../../../core/memoized";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
 import { type FileDrift, isFileDrift } from "../../../nodes/files/drift";
@@ -13,9 +14,9 @@ import { digestOf, type LastApplied } from "../../../nodes/live-change";
 import { unreadFiles } from "../../../nodes/plan/file-drift";
 import type { Blocker } from "../../control-plane-plan";
 import { fileFacts, isAsApplied } from "../changes/applied-files";
+import { isHarmlessEdit } from "../differences/ordinary";
 import { declaredAt } from "./changes";
 import { type FileNode, runsPods, statusOf } from "./components";
-import { isHarmlessChange } from "./harmless-settings";
 import { isEdited } from "./without-restart";
 
 interface Exposure {
@@ -81,8 +82,7 @@ export function planTrials(
     .filter((edit) => isManaged(nameOf(edit.at), edit.path) && !isLaterDamage(edit, nodes, lastApplied));
   const held: Trials["held"][number][] = [];
   const notes: Finding[] = [];
-  for (const path of new Set(edits.map((edit) => edit.path))) {
-    const own = edits.filter((edit) => edit.path === path);
+  for (const [path, own] of Map.groupBy(edits, (edit) => edit.path)) {
     const tried = own.map((edit) => findTriedNode(edit, nodes, lastApplied));
     // A correction goes to the node that has the first attempt.
     const first = own.find(({ at }) => isAhead(at, path, lastApplied)) ?? (tried.some(Boolean) ? undefined : own[0]);
@@ -141,7 +141,7 @@ function risksOf(drift: FileDrift, texts: readonly string[]): readonly Exposure[
   const isByKey = changes.length > 0 && !changes.some(({ path }) => path.startsWith("line["));
   if (!isByKey) return risksNamedIn([drift.path, ...texts.map((text) => text.replace(/^[ \t]*#.*/gm, ""))]);
   const risks = changes
-    .filter((change) => !isHarmlessChange(change))
+    .filter((change) => !isHarmlessEdit(change))
     .flatMap(({ path, observed, desired }) => {
       // A key may stand for a whole section that is new.
       const sections = [observed, desired].filter((value) => typeof value === "object");
@@ -167,9 +167,11 @@ function isAhead(at: FileNode, path: string, lastApplied: LastApplied | undefine
   return lastApplied?.[nameOf(at)]?.[path]?.isAhead !== undefined;
 }
 
+const isFullyRead = memoized((at: FileNode) => unreadFiles(at.node, at.declared).length === 0);
+const driftedPaths = memoized((at: FileNode) => new Set(contentDrifts(at).map(({ path }) => path)));
+
 function hasDeclaredFile(at: FileNode, path: string): boolean {
-  const isSeen = declaredAt(at, path) !== undefined && unreadFiles(at.node, at.declared).length === 0;
-  return isSeen && !contentDrifts(at).some((drift) => drift.path === path);
+  return declaredAt(at, path) !== undefined && isFullyRead(at) && !driftedPaths(at).has(path);
 }
 
 /** Returns when the file was changed. A lost file has no time, and a kubelet has usually started with it. */
@@ -198,7 +200,7 @@ function findTriedNode(
     isAhead(peer, path, lastApplied) ||
     (hasDeclaredFile(peer, path) &&
       (isEdited(peer, path, { lastApplied }) !== false || lastApplied?.[nameOf(at)]?.[path] === undefined));
-  const seen = nodes.filter((peer) => unreadFiles(peer.node, peer.declared).length === 0);
+  const seen = nodes.filter(isFullyRead);
   const tried = seen.find((peer) => peer !== at && hasEdit(peer));
   if (tried !== undefined) return nameOf(tried);
   return Object.keys(at.controlPlane.nodes)

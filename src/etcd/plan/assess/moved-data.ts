@@ -1,6 +1,7 @@
 // Recognizes a member whose data was moved on purpose, so that the declared directory has an outdated copy or none.
 
 import { dirname } from "node:path/posix";
+import type { EtcdDeclaration } from "../../declaration";
 import { answered, type EtcdObservation } from "../../observation";
 import { isEmptyStore } from "../adopt";
 import { runsAnotherMember } from "./emptied";
@@ -38,6 +39,17 @@ export function findMovedData(etcd: EtcdObservation, name: string): string | und
   const isDefault = used.endsWith(`/${settings?.name}.etcd`);
   const isEmpty = data.emptyPaths?.some((path) => path === used || path === dirname(used));
   return etcd.service.hasProcess || isDefault || isEmpty ? undefined : used;
+}
+
+/**
+ * Returns the directory that the member last used, if it is a copy from before the last writes in the declared one. Its revision soon
+ * passes the recorded one, so only the logs show that. A member with peers gets the missing writes from them.
+ */
+// guard: take-older-copy-for-moved-data
+export function findOlderCopy({ members }: EtcdDeclaration, node: string, etcd: EtcdObservation): string | undefined {
+  const member = Object.keys(members).length === 1 ? members[node] : undefined;
+  const used = member && findMovedData(etcd, member.name);
+  return etcd.data.divergedPaths?.includes(`${used}/member`) ? used : undefined;
 }
 
 /** Checks whether a responding member's files are not in its declared directory, and nothing shows that it is meant to use another. */

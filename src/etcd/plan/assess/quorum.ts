@@ -13,9 +13,7 @@ import {
   type ObservedView,
   observedViews,
 } from "../../assessment";
-import { restoreFileName } from "../../cluster-id";
-import type { EtcdDeclaration, EtcdRestore } from "../../declaration";
-import { openedRestore } from "../../declaration";
+import type { EtcdDeclaration } from "../../declaration";
 import { isSameId } from "../../member-id";
 import { answered, clusterHeldBy } from "../../observation";
 import { isBlank } from "../../planning";
@@ -31,7 +29,8 @@ import {
 } from "./cluster-identity";
 import { whyEmptied } from "./emptied";
 import { mayHaveOwnWrites } from "./lone-member";
-import { declaredRevision, minimumRevisionOf } from "./minimum-revision";
+import { declaredRevision, minimumRevisionOf, restoredMinimumRevisions } from "./minimum-revision";
+import { findOlderCopy } from "./moved-data";
 import { servingClusters, uncountedServers } from "./votes";
 
 /** Why a serving cluster is not accepted as the declared one. */
@@ -124,37 +123,6 @@ function judgeRestored(context: QuorumContext, quorum: EtcdQuorum): QuorumResult
   return { ...doubtful, reason: "revision-went-back", text };
 }
 
-/**
- * Returns the revisions that the restored cluster must have reached, such as the revision of its source and any revision recorded since.
- * Each revision comes with the text for the error message.
- */
-function restoredMinimumRevisions(
-  { etcd: declared, views, history }: QuorumContext,
-  isRecorded: boolean,
-): readonly (readonly [number, string])[] {
-  const restore = openedRestore(declared);
-  const files = views.flatMap(({ node, etcd }) =>
-    (answered(etcd.snapshots)?.files ?? []).filter(
-      ({ path, sha256, isVerified }) =>
-        isVerified && restore !== undefined && isSourceFile(restore, node, path, sha256),
-    ),
-  );
-  return [
-    [isRecorded ? (history.lastRevision ?? 0) : 0, "but the recorded revision is"],
-    [restore?.source.kind === "snapshot" ? restore.source.revision : 0, "but the declared snapshot is at revision"],
-    ...files.map(({ revision = 0 }) => [revision, "but its source snapshot is at revision"] as const),
-    // An empty etcd store is at revision 1. A restored store has at least one write, so its revision is 2 or higher.
-    [2, "but any restored cluster is at least at revision"],
-  ];
-}
-
-/** Checks whether this file is the restore's source. A file with the same name may be left over from another source. */
-function isSourceFile(restore: EtcdRestore, node: string, path: string, sha256: string): boolean {
-  const { source } = restore;
-  if (!path.endsWith(`/${restoreFileName(restore)}`)) return false;
-  return source.kind === "survivor" ? source.node === node : source.sha256 === sha256;
-}
-
 /** Returns why a serving cluster may not be the declared one, or undefined if it passes every check. */
 function doubtAbout(context: QuorumContext, quorum: EtcdQuorum): UnverifiedCluster | undefined {
   const { views, history, identity } = context;
@@ -183,7 +151,7 @@ function doubtAbout(context: QuorumContext, quorum: EtcdQuorum): UnverifiedClust
   // The remaining checks use the recorded revision and members. Skip them if that record belongs to another cluster id.
   if (isIdentified && !isSameId(history.lastClusterId, quorum.clusterId)) return undefined;
   if (acceptedByName(context.etcd, history, views) === quorum.clusterId) return undefined;
-  return revisionDoubt(context, quorum) ?? sizeDoubt(context, quorum);
+  return revisionDoubt(context, quorum) ?? copyDoubt(context) ?? sizeDoubt(context, quorum);
 }
 
 /**
@@ -225,6 +193,15 @@ function revisionDoubt({ etcd, history }: QuorumContext, quorum: EtcdQuorum): Un
     reason: "revision-went-back",
     text: `it is at revision ${quorum.revision}, but ${source} is at revision ${minimumRevision}`,
   };
+}
+
+function copyDoubt({ etcd, views, history }: QuorumContext): UnverifiedCluster | undefined {
+  const [view] = views;
+  const copy = view && findOlderCopy(etcd, view.node, view.etcd);
+  const isAccepted = history.isAdopted === true || acceptedRevision(etcd, history) !== undefined;
+  if (view === undefined || copy === undefined || isAccepted) return undefined;
+  const text = `it runs on an older copy in ${copy}, which lacks the last writes in ${view.etcd.data.directory}`;
+  return { reason: "revision-went-back", text };
 }
 
 /** Returns why a small cluster may be a member that bootstrapped alone. */

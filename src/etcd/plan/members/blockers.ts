@@ -176,13 +176,18 @@ function startFailedBlocker(planning: Planning, { node, startFailure }: Assessed
   const consent = replacementConsent(planning, node, etcdOf(planning, node)?.data.identity?.memberId ?? "");
   const what = isKnown ? "for a reason unrelated to its data" : "with no sign that its data is the cause";
   const fix = isKnown ? `fix this error on ${node}` : `find the cause in etcd's log on ${node} and fix it`;
+  // The only member has no peer to get its data from.
+  const { text, action, ...risks } =
+    planning.settings.length > 1
+      ? consent
+      : { text: advice`run ${commandFor(restoreNewestBackup)}`, action: restoreNewestBackup };
   return {
     reason: "etcd-start-failed",
     where: node,
     message: `etcd on ${node} exits ${what}, so the member is not replaced: ${problem}`,
-    nextStep: advice`${fix}, then run ${quorate("up")}; only if the data is damaged, ${consent.text}`,
-    nextActions: [{ kind: "fix-node", node, problem: "settings" }, consent.action],
-    risks: consent.risks,
+    nextStep: advice`${fix}, then run ${quorate("up")}; only if the data is damaged, ${text}`,
+    nextActions: [{ kind: "fix-node", node, problem: "settings" }, action],
+    ...risks,
   };
 }
 

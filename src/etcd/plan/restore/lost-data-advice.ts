@@ -9,6 +9,7 @@ import { hasNeverJoined, type Planning } from "../../planning";
 import { isEmptyStore } from "../adopt";
 import { whyEmptied } from "../assess/emptied";
 import { minimumRevisionOf } from "../assess/minimum-revision";
+import { findOlderCopy } from "../assess/moved-data";
 import { identityOfUnused, ownIdentity } from "../assess/own-identity";
 import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
 import { servingClusters } from "../assess/votes";
@@ -35,6 +36,7 @@ export function adviseOnLostData(planning: Planning): LostDataAdvice | undefined
   const hasLostData = (quorum: EtcdQuorum): boolean =>
     emptied.includes(quorum) ||
     isEmptyStore(quorum.revision, 0) ||
+    views.some((view) => findOlderCopy(etcd, view.node, view.etcd) !== undefined) ||
     (quorum.clusterId === history.lastClusterId && quorum.revision < (minimumRevisionOf(etcd, history) ?? 0));
   const lostNodes = serving.filter(hasLostData).flatMap(({ nodes }) => nodes);
   // guard: advise-roll-back-over-survivor

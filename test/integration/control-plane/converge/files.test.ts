@@ -74,7 +74,7 @@ describe("repairing files", function () {
   it("restarts no process that is known to run the declared files", async () => {
     const cluster = new FileCluster(1);
     await cluster.repair();
-    const steps = await cluster.suffer(damage).repair();
+    const steps = await cluster.suffer(damage).accepting().repair();
     expect(restartsIn(steps)).to.deep.equal([]);
     expect(steps).to.include("cp-0 reloadUnits kubelet");
     expect(cluster.preview().notes.map(({ kind }) => kind)).not.to.include("file-newer-than-reader");

@@ -134,16 +134,20 @@ describe("an edit that no check of up can test", function () {
     expect(nodesWith(cluster)).to.deep.equal(["cp-0"]);
   });
 
-  for (const [when, recordedOf] of [
-    ["was not saved", (before) => before],
-    ["is lost", () => ({ lastRevision: 1 })],
+  // Without a state, nothing shows that the other nodes still have the earlier declaration.
+  for (const [when, recordedOf, reason] of [
+    ["was not saved", (before) => before, "file-needs-test"],
+    ["is lost", () => ({ lastRevision: 1 }), "revert-needs-consent"],
   ] as const)
     it(`stays on one node if the state ${when}`, async () => {
       const cluster = withMirror(await applied());
       const before = cluster.recorded;
       await cluster.up();
       cluster.recorded = recordedOf(before);
-      await expectStop(cluster);
+      for (let run = 0; run < 2; run += 1) {
+        const { reasons, steps } = await cluster.up();
+        expect([[...new Set(reasons)], steps]).to.deep.equal([[reason], []]);
+      }
       expect(nodesWith(cluster)).to.deep.equal(["cp-0"]);
     });
 
@@ -203,15 +207,23 @@ describe("an edit that no check of up can test", function () {
     expect(nodesWith(cluster, config, "999")).to.deep.equal(names);
   });
 
-  it("is repaired everywhere by a plain up once it was applied, also without a state", async () => {
+  it("needs no second test when damage to it is reverted, also without a state", async () => {
     const cluster = withMirror(await applied());
     cluster.onlyNodes = names;
     await cluster.repair();
     cluster.onlyNodes = undefined;
     const damage = (node: string) => ({ kind: "file-edited", node, path: runtime, from: "typo", to: "x" }) as const;
-    await cluster.suffer(names.map(damage)).repair();
+    const revert = async () => {
+      const risks = cluster.preview().blockers.flatMap(({ risks }) => risks);
+      expect([...new Set(risks.map(({ kind }) => kind))]).to.deep.equal(["revert-file"]);
+      cluster.controlPlane = { ...cluster.controlPlane, accept: risks.map(({ id }) => id) };
+      await cluster.up();
+      expect(nodesWith(cluster)).to.deep.equal(names);
+    };
+    cluster.suffer(names.map(damage));
+    await revert();
     cluster.recorded = { lastRevision: 1 };
-    await cluster.suffer([damage("cp-1"), damage("cp-2")]).up();
-    expect(nodesWith(cluster)).to.deep.equal(names);
+    cluster.suffer([damage("cp-1"), damage("cp-2")]);
+    await revert();
   });
 });

@@ -1,9 +1,10 @@
 // `up` reverts a risky setting alone only if the error is that setting's own.
 
 import { expect } from "chai";
+import { updateDeclaration } from "../../../../src/control-plane/capture/declaration";
 import { mapPods } from "../../../../src/control-plane/plan/changes/adopt";
 import { fileAt } from "../../../../src/nodes/world/disk";
-import { advance, injectFault } from "../../../../src/simulator";
+import { advance, injectFault, observeNode } from "../../../../src/simulator";
 import { kubeadmPaths } from "../../../../src/simulator/kubeadm-files";
 import { reasonsOf, Site, writesOf } from "../../../control-plane/plan/changes/site";
 
@@ -71,7 +72,7 @@ describe("the blame for a failure", function () {
       "invalid configuration: no configuration has been provided, try setting KUBERNETES_MASTER environment variable",
     ],
     ["a request for a lack of memory", apiServer, resources("requests", { cpu: "1", memory: "2Gi" }), outOfMemory],
-    ["a limit for a lack of CPUs", apiServer, resources("limits", { memory: "8Gi" }), "Pod admission denied: OutOfcpu"],
+    ["a limit for a lack of CPUs", apiServer, resources("limits", { cpu: "8" }), "Pod admission denied: OutOfcpu"],
   ])
     it(`does not fall on ${what}`, async () => {
       const site = await Site.adopted(1);
@@ -102,13 +103,6 @@ describe("the blame for a failure", function () {
       failWith(site, apiServer, outOfMemory);
       expect(writesOf(site.preview().steps)).to.deep.equal(writes);
     });
-
-  it("falls on a log in a volume that is mounted read-only", async () => {
-    const site = await Site.adopted(1);
-    edit(site, apiServer, flag("--audit-log-path=/etc/kubernetes/pki/audit.log"));
-    failWith(site, apiServer, "open /etc/kubernetes/pki/audit.log: read-only file system");
-    await site.settles();
-  });
 
   it("falls on a mistyped mountPath", async () => {
     const site = await Site.adopted(1);
@@ -144,14 +138,14 @@ describe("the blame for a failure", function () {
     const invalid =
       "invalid configuration: kubeReservedCgroup must be specified when included in enforceNodeAllocatable";
     writeBroken(site, "kubelet", kubeletConfiguration, enforced, invalid);
-    const missing = "Failed to enforce Kube Reserved Cgroup Limits on /kubelet.slice";
+    const missing = 'Failed to enforce Kube Reserved Cgroup Limits on "/kubelet.slice"';
     writeBroken(site, "kubelet", kubeletConfiguration, `${enforced}kubeReservedCgroup: /kubelet.slice\n`, missing);
     await site.settles();
   });
 
-  const missingCgroup = 'Failed to enforce Kube Reserved Cgroup Limits on "/kubelet.slice"';
+  const invalidCgroup = 'invalid configuration: kubeReservedCgroup: Invalid value: "/kubelet.slice"';
   for (const restarts of [0, 1, 3])
-    it(`falls on a missing cgroup, and spares the reservation, after ${restarts} restarts`, async () => {
+    it(`falls on an invalid cgroup, and spares the reservation, after ${restarts} restarts`, async () => {
       const site = await Site.withFiles(1);
       const working = `${textOf(site, kubeletConfiguration)}kubeReserved: {cpu: 100m}\n`;
       writeBroken(
@@ -159,7 +153,7 @@ describe("the blame for a failure", function () {
         "kubelet",
         kubeletConfiguration,
         `${working}kubeReservedCgroup: /kubelet.slice\n`,
-        missingCgroup,
+        invalidCgroup,
       );
       site.world = structuredClone(site.world);
       site.world.nodes[node].services.kubelet.crashes.restarts = restarts;
@@ -203,7 +197,7 @@ describe("the blame for a failure", function () {
     await site.settles();
   });
 
-  it("falls on neither of two such settings", async () => {
+  it("falls on neither of two such settings [guard: blame-one-of-several]", async () => {
     const site = await Site.withFiles(1);
     const text = `${fileAt(site.world, node, kubeletConfiguration).text}kubeReserved:\n  cpu: "500"\nsystemReserved:\n  memory: 2Gi\n`;
     const error =
@@ -240,10 +234,25 @@ describe("the blame for a failure", function () {
   });
 
   const plugins = "--enable-admission-plugins=NodeRestriction,AlwaysPullImages";
-  for (const [wrong, item, repaired] of [
-    [[`${plugins},PodNodeSelecter`], "PodNodeSelecter", [plugins]],
-    [["--authorization-mode=Node,RBCA,Webhook"], "RBCA", ["--authorization-mode=Node,RBAC,Webhook"]],
-    [["--feature-gates", "Typo=true,KMSv1=true"], "Typo", ["--feature-gates", "KMSv1=true"]],
+  for (const [wrong, item, repaired, error] of [
+    [
+      [`${plugins},PodNodeSelecter`],
+      "PodNodeSelecter",
+      [plugins],
+      'enable-admission-plugins plugin "PodNodeSelecter" is unknown',
+    ],
+    [
+      ["--authorization-mode=Node,RBCA,Webhook"],
+      "RBCA",
+      ["--authorization-mode=Node,RBAC,Webhook"],
+      'authorization-mode "RBCA" is not a valid mode',
+    ],
+    [
+      ["--feature-gates", "Typo=true,KMSv1=true"],
+      "Typo",
+      ["--feature-gates", "KMSv1=true"],
+      'invalid argument "Typo=true,KMSv1=true" for "--feature-gates" flag: unrecognized feature gate: Typo',
+    ],
   ] as const)
     for (const nodes of [1, 3])
       it(`falls on ${item} alone in ${wrong.join(" ")}, with ${nodes} nodes`, async () => {
@@ -252,22 +261,13 @@ describe("the blame for a failure", function () {
         edit(site, apiServer, (container) => {
           container.command = [...container.command.filter((own) => own.split("=")[0] !== name), ...wrong];
         });
-        failWith(site, apiServer, `"command failed" err="${name}: ${item} is unknown"`);
+        failWith(site, apiServer, `"command failed" err=${JSON.stringify(error)}`);
         site.world = advance(site.world, 300);
         const { failures } = await site.up();
         expect(failures).to.deep.equal([]);
-        // A peer works with the declared feature gates, so their revert has no risk.
-        const isProven = item === "Typo" && nodes === 3;
         const own = commandOf(site).filter((word) => word.startsWith(name) || word.includes("KMSv1"));
-        expect(own).to.deep.equal(isProven ? [] : repaired);
+        expect(own).to.deep.equal(repaired);
       });
-
-  it("falls on an added flag that points at a declared file of another kind", async () => {
-    const site = await Site.withFiles(1);
-    edit(site, apiServer, flag("--kubelet-certificate-authority=/etc/kubernetes/pki/sa.key"));
-    failWith(site, apiServer, "error reading /etc/kubernetes/pki/sa.key: no valid certificates");
-    await site.settles();
-  });
 
   for (const separator of ["=", " "])
     it(`falls on the named item alone, in a file with "--flag${separator}LIST"`, async () => {
@@ -355,7 +355,13 @@ describe("the blame for a failure", function () {
   it("falls on the only change of a file whose content is rejected", async () => {
     const site = await Site.withFiles(1);
     const text = `${textOf(site, kubeletConfiguration)}podPidsLimit: 4096\n`;
-    writeBroken(site, "kubelet", kubeletConfiguration, text, `failed to decode ${kubeletConfiguration}`);
+    writeBroken(
+      site,
+      "kubelet",
+      kubeletConfiguration,
+      text,
+      `failed to load kubelet config file, path: ${kubeletConfiguration}, error: failed to decode: illegal base64 data`,
+    );
     await site.settles();
   });
 
@@ -389,6 +395,23 @@ describe("the blame for a failure", function () {
       await site.settles();
     });
 
+  it("is open if the kubelet fails beside a changed runtime, whose change is then not captured", async () => {
+    const site = await Site.withFiles(1);
+    const text = `state = "/data/state"\n${textOf(site, runtimeConfiguration)}`;
+    rewrite(site, "containerd", runtimeConfiguration, text);
+    writeBroken(
+      site,
+      "kubelet",
+      kubeletConfiguration,
+      textOf(site, kubeletConfiguration),
+      "unknown service runtime.v1",
+    );
+    expect(JSON.stringify(site.preview().blockers)).to.contain("no error rejects").and.not.to.contain("capture");
+    const observations = [observeNode(site.world, node, site.controlPlane)];
+    const { declaration } = updateDeclaration(site.controlPlane, observations, { ...site.recorded, backups: [] });
+    expect(declaration.nodes[node].files[runtimeConfiguration].content).not.to.contain("/data/state");
+  });
+
   it("leaves the header of a TOML section whole", async () => {
     const site = await Site.withFiles(1);
     const registry = '[plugins."io.containerd.grpc.v1.cri".registry';
@@ -400,7 +423,7 @@ describe("the blame for a failure", function () {
       "containerd",
       runtimeConfiguration,
       text,
-      "`mirrors` cannot be set when `config_path` is provided",
+      'config_path: Invalid value: "/etc/containerd/certs.d"',
     );
     expect((await site.up()).failures).to.deep.equal([]);
     expect(textOf(site, runtimeConfiguration)).to.equal(`${before}${registry}]\n${mirror}`);

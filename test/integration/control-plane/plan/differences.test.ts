@@ -102,10 +102,12 @@ describe("the differences from the declaration", function () {
     expect(plan.blockers.map(({ nextStep }) => String(nextStep)).join()).to.contain(`readdress ${node}=10.0.0.77`);
   });
 
-  it("reverts a change that its working peers do not have", async () => {
+  it("reverts tuning that its working peers do not have, and asks about a data directory", async () => {
     const site = await siteWithFiles(3);
-    site.inject(change(runtimeConfiguration, "/var/lib/containerd", "/data/containerd"), restart("containerd"));
+    site.inject(readdressed);
     await site.settles();
+    site.inject(change(runtimeConfiguration, "/var/lib/containerd", "/data/containerd"), restart("containerd"));
+    expect((await repairs(site)).applied).to.deep.equal([]);
   });
 
   it("checks the node after an accepted revert of a hosts entry", async () => {
@@ -142,11 +144,11 @@ describe("the differences from the declaration", function () {
     const seen = structuredClone(observeNode(injectFault(site.world, hardened()), node, site.controlPlane));
     const file = seen.manifests.value.find(({ fileName }) => fileName === `${apiServer}.yaml`);
     const history = { ...site.recorded, backups: [] };
-    const writes = () => writesOf(planOnce({ controlPlane: site.controlPlane, observations: [seen], history }).steps);
+    const reasons = () => reasonsOf(planOnce({ controlPlane: site.controlPlane, observations: [seen], history }));
     file.modifiedAtSeconds -= 600;
-    expect(writes()).to.deep.equal([`${node} ${apiServer}`]);
+    expect(reasons()).to.deep.equal(["revert-needs-consent"]);
     file.placedAtSeconds = file.modifiedAtSeconds + 600;
-    expect(writes()).to.deep.equal([]);
+    expect(reasons()).to.deep.equal([]);
   });
 
   it("keeps a stricter setting that was made while the runtime was stopped", async () => {
@@ -181,7 +183,7 @@ describe("the differences from the declaration", function () {
       site.inject({ kind: "containers-stopped", node });
       const { applied, plan } = await site.up();
       expect(writesOf(applied)).to.deep.equal([]);
-      expect(plan.blockers.map(({ message }) => message).join()).to.contain("fails, but no error names a setting");
+      expect(plan.blockers.map(({ message }) => message).join()).to.contain("fails, but no error rejects a setting");
     });
 
   it("does not blame a stricter setting for a kubelet that starts no pods", async () => {
@@ -194,7 +196,8 @@ describe("the differences from the declaration", function () {
     const site = await Site.adopted(3);
     site.inject(edited(node, scheduler, "--leader-elect=true", "--profiling=false"));
     site.inject(edited(node, apiServer, "apiserver.crt", "apiserver.ctr"));
-    expect(writesOf((await repairs(site)).applied)).to.deep.equal([`${node} ${apiServer}`]);
+    await repairs(site);
+    expect(site.live(node, scheduler)).to.contain("--profiling=false");
   });
 
   it("repairs a volume's type together with its path", async () => {
@@ -324,7 +327,7 @@ describe("the differences from the declaration", function () {
     await site.settles();
   });
 
-  it("gives a lost manifest the protection that its peers have", async () => {
+  it("gives a lost manifest the protection that its peers have [guard: lost-manifest-without-working-changes]", async () => {
     const site = await Site.adopted(3);
     site.onEach(hardened);
     site.inject(removed(node, apiServer));

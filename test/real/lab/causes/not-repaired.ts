@@ -30,6 +30,10 @@ export const notRepaired: Readonly<Record<string, readonly string[]>> = {
     "a policy that denies leases",
   ],
   "the API server works, and removing its authentication settings needs consent": ["an OIDC provider that is down"],
+  "no program rejects the setting, so it may be deliberate": [
+    "a serving certificate of the kubelet that was never approved",
+    "an eviction threshold that the node cannot meet",
+  ],
   "etcd has lost its data or its quorum, and a restore needs consent": [
     "an etcd whose log is damaged",
     "an etcd whose data is gone",

@@ -18,6 +18,8 @@ export interface ReportedOutage {
   readonly isOver?: string;
   /** Why `up` alone does not end it. Its printed next step must then do so. */
   readonly needsNextStep?: string;
+  /** Why `up` asks before it reverts the change. The printed consent must then end the outage. */
+  readonly needsConsent?: string;
   /** How many printed next steps it takes. Default: 1. */
   readonly rounds?: number;
   /** Set if `up` ends the outage, but keeps a change that works and exits with 3. */

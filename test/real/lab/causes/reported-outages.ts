@@ -68,7 +68,7 @@ export const reportedOutages: readonly ReportedOutage[] = [
   {
     name: "a registry mirror that conflicts with containerd's config_path",
     source: "https://github.com/kubernetes-sigs/kubespray/pull/9743",
-    keepsChange: true,
+    needsConsent: "two added settings contradict each other, and either may have worked before",
     make: `printf '%s\\n' '[plugins."io.containerd.grpc.v1.cri".registry]' 'config_path = "/etc/containerd/certs.d"' \\
         '[plugins."io.containerd.grpc.v1.cri".registry.mirrors."localhost:5000"]' 'endpoint = ["http://127.0.0.1:5000"]' >> /etc/containerd/config.toml
       systemctl restart containerd || true

@@ -1,0 +1,299 @@
+// What `up --yes` does after a change or an upgrade that was never captured.
+
+import { expect } from "chai";
+import { updateDeclaration } from "../../../../src/control-plane/capture/declaration";
+import { mapPods } from "../../../../src/control-plane/plan/changes/adopt";
+import { sha256Of } from "../../../../src/nodes/files/record";
+import { fileAt } from "../../../../src/nodes/world/disk";
+import { advance, observeNode } from "../../../../src/simulator";
+import { kubeadmPaths } from "../../../../src/simulator/kubeadm-files";
+import {
+  edited,
+  encrypted,
+  newTags,
+  oldTags,
+  reasonsOf,
+  removed,
+  Site,
+  upgraded,
+  writesOf,
+} from "../../../control-plane/plan/changes/site";
+
+const node = "cp-0";
+const apiServer = "kube-apiserver";
+const { auditPolicy, kubeletFlags, kubeletConfiguration, runtimeConfiguration } = kubeadmPaths;
+const restart = (reader: string) => ({ kind: "reader-restarted", node, reader });
+const write = (path: string, text: string) => ({ kind: "file-written", node, path, text });
+const textOf = (site: Site, path: string) => fileAt(site.world, node, path).text;
+
+function editPod(site: Site, on: string, change, name = apiServer): void {
+  const pod = structuredClone(site.world.nodes[on].manifests[`${name}.yaml`].content.pod);
+  change(pod.spec.containers[0], pod);
+  site.inject({ kind: "manifest-content", node: on, fileName: `${name}.yaml`, content: { kind: "pod", pod } });
+}
+
+const add =
+  (...flags: readonly string[]) =>
+  (container) =>
+    container.command.push(...flags);
+const drop = (flag: string) => (container) => {
+  container.command = container.command.filter((word) => word.split("=")[0] !== flag);
+};
+
+function declare(site: Site, change, name = apiServer): void {
+  site.controlPlane = mapPods(site.controlPlane, (declared, _node, own) => {
+    const pod = structuredClone(declared);
+    if (own === name) change(pod.spec.containers[0], pod);
+    return pod;
+  });
+}
+
+/** The pod exits whenever it has this command line. */
+function failWith(site: Site, message: string, command = site.live(node, apiServer).split(" ").slice(1)): void {
+  const [name] = site.live(node, apiServer).split(" ");
+  site.world = structuredClone(site.world);
+  for (const own of Object.values(site.world.nodes))
+    own.images.push({ name, executables: [], failure: { command, message } });
+}
+
+async function expectAsks(site: Site, reason = "revert-needs-consent") {
+  const { applied, plan } = await site.up();
+  expect(applied.map(({ kind }) => kind).filter((kind) => /^(write|archive)/.test(kind))).to.deep.equal([]);
+  return plan.blockers.find((own) => own.reason === reason) ?? expect.fail(`no ${reason} in ${reasonsOf(plan)}`);
+}
+
+function capture(site: Site): void {
+  const observations = site.nodes.map((name) => observeNode(site.world, name, site.controlPlane));
+  site.controlPlane = updateDeclaration(site.controlPlane, observations, { ...site.recorded, backups: [] }).declaration;
+}
+
+describe("a change that was never captured", function () {
+  this.timeout(120_000);
+
+  for (const error of ["structure needs cleaning", "stale NFS file handle", "cannot allocate memory"])
+    it(`keeps auditing on if its log fails with "${error}"`, async () => {
+      const site = await Site.adopted(1);
+      editPod(site, node, add("--audit-log-path=/var/log/audit.log"));
+      failWith(site, `"command failed" err="open /var/log/audit.log: ${error}"`);
+      site.inject({ kind: "containers-stopped", node });
+      await expectAsks(site);
+    });
+
+  it("keeps an emulated version, and its removal, although the peers have the declared value", async () => {
+    const site = await Site.adopted(3);
+    editPod(site, node, add("--emulated-version=1.32"));
+    await expectAsks(site);
+    declare(site, add("--emulated-version=1.32"));
+    await site.settles();
+    editPod(site, node, drop("--emulated-version"));
+    await expectAsks(site);
+  });
+
+  it("keeps a lower audit level", async () => {
+    const site = await Site.withFiles(1);
+    const lower = textOf(site, auditPolicy);
+    site.controlPlane = structuredClone(site.controlPlane);
+    site.controlPlane.nodes[node].files[auditPolicy].content = lower.replace("Metadata", "RequestResponse");
+    await site.settles();
+    site.inject(write(auditPolicy, lower), restart(apiServer));
+    await expectAsks(site);
+  });
+
+  const authorization = "--authorization-config=/etc/kubernetes/pki/authorization.yaml";
+  const useAuthorizationFile = (container) => {
+    drop("--authorization-mode")(container);
+    add(authorization)(container);
+  };
+
+  it("gives a lost manifest its peers' authorization file, without the flag that it has replaced", async () => {
+    const site = await Site.adopted(3);
+    for (const name of site.nodes) editPod(site, name, useAuthorizationFile);
+    const before = site.live(node, apiServer).split(" ");
+    site.inject(removed(node, apiServer));
+    expect(writesOf((await site.up()).applied)).to.deep.equal([`${node} ${apiServer}`]);
+    expect(site.live(node, apiServer).split(" ")).to.have.members(before);
+  });
+
+  it("puts the authorization modes back together with the repair of a mistyped file", async () => {
+    const site = await Site.adopted(1);
+    editPod(site, node, add("--event-ttl=2h"));
+    const working = site.live(node, apiServer).split(" ");
+    const broken = [...working.slice(1).filter((word) => !word.startsWith("--authorization-mode")), authorization];
+    failWith(site, "open /etc/kubernetes/pki/authorization.yaml: no such file or directory", broken);
+    editPod(site, node, useAuthorizationFile);
+    await site.up();
+    expect(site.live(node, apiServer).split(" ")).to.have.members(working);
+  });
+
+  for (const seconds of [900, 7200])
+    it(`names the lost file of a setting that has worked for ${seconds} s [guard: blame-setting-that-worked]`, async () => {
+      const site = await Site.adopted(1);
+      editPod(site, node, add("--oidc-ca-file=/etc/kubernetes/pki/oidc.crt"));
+      site.world = advance(site.world, seconds);
+      failWith(site, '"command failed" err="open /etc/kubernetes/pki/oidc.crt: no such file or directory"');
+      site.inject({ kind: "containers-stopped", node });
+      const { message, nextStep } = await expectAsks(site);
+      expect(message).to.contain("fails without /etc/kubernetes/pki/oidc.crt");
+      expect(String(nextStep)).to.contain("bring back /etc/kubernetes/pki/oidc.crt");
+    });
+
+  it("restarts the kubelet with a runtime that gets another cgroup driver [guard: restart-runtime-without-kubelet]", async () => {
+    const site = await Site.withFiles(1);
+    site.controlPlane = structuredClone(site.controlPlane);
+    const file = site.controlPlane.nodes[node].files[runtimeConfiguration];
+    file.content += "SystemdCgroup = true\n";
+    await site.settles();
+    site.inject(write(runtimeConfiguration, file.content.replace("= true", "= false")), restart("containerd"));
+    const { applied } = await site.settles();
+    const restarted = applied.filter(({ kind }) => kind === "restartService").map(({ service }) => service);
+    expect(restarted).to.deep.equal(["containerd", "kubelet"]);
+  });
+
+  it("lets a log level wait that is not loaded yet, and asks about any other such setting", async () => {
+    const site = await Site.withFiles(1);
+    site.inject(write(kubeletFlags, textOf(site, kubeletFlags).replace("--v=2", "--v=6")));
+    expect(site.preview().differences.map(({ kind }) => kind)).to.deep.equal(["working-change"]);
+    await site.settles();
+    site.inject(write(kubeletConfiguration, `${textOf(site, kubeletConfiguration)}podPidsLimit: 4096\n`));
+    await expectAsks(site);
+  });
+
+  it("loses only the unknown flag of a unit's command line", async () => {
+    const site = await Site.withFiles(1);
+    const before = textOf(site, kubeadmPaths.kubeletDropIn);
+    const withFlags = (flags: string) => before.replace(" --config", ` ${flags} --config`);
+    site.inject(write(kubeadmPaths.kubeletDropIn, withFlags("--no-such-flag --pod-max-pids=4096")));
+    site.inject({ kind: "power-lost", node }, { kind: "power-back", node });
+    const { failures, plan } = await site.up();
+    expect([failures, reasonsOf(plan)]).to.deep.equal([[], ["revert-needs-consent"]]);
+    expect(textOf(site, kubeadmPaths.kubeletDropIn)).to.equal(withFlags("--pod-max-pids=4096"));
+  });
+
+  it("is a fault if it lets everyone read a key", async () => {
+    const site = await Site.withFiles(1);
+    const path = "/etc/kubernetes/tokens.csv";
+    site.inject(write(path, "a,b,1\n"), { kind: "file-mode-set", node, path, mode: "0644" });
+    const key = { kind: "key", fingerprint: `sha256:${sha256Of("a,b,1\n")}`, mode: "0600" };
+    Object.assign(site.controlPlane.nodes[node].files, { [path]: key });
+    expect(site.preview().differences.map(({ kind }) => kind)).to.deep.equal(["fault"]);
+    await site.settles();
+  });
+
+  it("is reverted with revertWorkingChanges, unless data or a version depends on it", async () => {
+    const site = await Site.withFiles(1);
+    site.controlPlane = { ...site.controlPlane, revertWorkingChanges: true };
+    editPod(site, node, add("--event-ttl=2h", "--profiling=false"));
+    site.inject(
+      write(kubeletConfiguration, `${textOf(site, kubeletConfiguration)}podPidsLimit: 4096\n`),
+      restart("kubelet"),
+    );
+    await site.settles();
+    site.inject(encrypted(node));
+    await expectAsks(site, "setting-not-revertible");
+    site.inject(upgraded(node));
+    await expectAsks(site, "version-newer-than-declared");
+  });
+});
+
+describe("an upgrade that was never captured", function () {
+  this.timeout(120_000);
+  const encryption = "--encryption-provider-config";
+
+  /** kubeadm writes the manifest from its own configuration. */
+  function upgradeFrom(site: Site, plain: Site): void {
+    for (const name of site.nodes) {
+      site.inject(upgraded(name));
+      editPod(site, name, (container, pod) => {
+        const [original] = plain.controlPlane.nodes[name].staticPods[apiServer].spec.containers;
+        Object.assign(container, {
+          command: [...original.command, "--new-in-this-release=true"],
+          volumeMounts: original.volumeMounts,
+        });
+        pod.spec.volumes = plain.controlPlane.nodes[name].staticPods[apiServer].spec.volumes;
+      });
+    }
+    site.world = { ...site.world, incidents: [] };
+  }
+
+  async function siteWithOwnSettings(count: 1 | 3): Promise<Site> {
+    const site = await Site.adopted(count);
+    site.onEach(encrypted);
+    site.updateDeclaration();
+    await site.settles();
+    declare(site, add("--event-ttl=2h"));
+    site.declare("NodeRestriction", "NodeRestriction,AlwaysPullImages");
+    await site.settles();
+    upgradeFrom(site, new Site(count));
+    return site;
+  }
+
+  function expectMerged(site: Site): void {
+    for (const name of site.nodes) {
+      const live = site.live(name, apiServer);
+      for (const part of [
+        newTags.kubernetes,
+        encryption,
+        "--event-ttl=2h",
+        "AlwaysPullImages",
+        "--new-in-this-release",
+      ])
+        expect(live).to.contain(part);
+      const { volumes } = site.world.nodes[name].manifests[`${apiServer}.yaml`].content.pod.spec;
+      expect(volumes.map((volume) => volume.name)).to.include("enc");
+    }
+  }
+
+  for (const count of [1, 3] as const) {
+    it(`gets the site's settings back on the new version, on ${count} nodes [guard: upgrade-drops-site-settings]`, async () => {
+      const site = await siteWithOwnSettings(count);
+      const { failures, applied } = await site.up();
+      expect([failures, writesOf(applied)]).to.deep.equal([[], site.nodes.map((name) => `${name} ${apiServer}`)]);
+      expectMerged(site);
+      site.world = advance(site.world, 400);
+      capture(site);
+      expect((await site.settles()).applied).to.deep.equal([]);
+    });
+
+    it(`is captured with the site's settings, on ${count} nodes [guard: adopt-loss-of-setting]`, async () => {
+      const site = await siteWithOwnSettings(count);
+      capture(site);
+      await site.settles();
+      expectMerged(site);
+    });
+  }
+
+  it("takes a declared flag back out if the new version has dropped it", async () => {
+    const site = await Site.adopted(3);
+    declare(site, add("--retired=true"));
+    await site.settles();
+    upgradeFrom(site, new Site(3));
+    for (const name of site.nodes) {
+      const words = site.live(name, apiServer).split(" ").slice(1);
+      failWith(site, "Error: unknown flag: --retired", words.toSpliced(-1, 0, "--retired=true"));
+    }
+    await site.up();
+    site.world = advance(site.world, 400);
+    expect(site.nodes.filter((name) => site.live(name, apiServer).includes("--retired"))).to.deep.equal([]);
+    expect(site.preview().drifts.filter(({ kind }) => kind === "pod-not-running")).to.deep.equal([]);
+    expect(writesOf((await site.up()).applied)).to.deep.equal([]);
+  });
+
+  it("is left alone while its image is on the way [guard: revert-upgrade-in-progress]", async () => {
+    const site = await Site.adopted(3);
+    site.inject(edited(node, apiServer, oldTags.kubernetes, newTags.kubernetes));
+    const { nextStep } = await expectAsks(site, "version-newer-than-declared");
+    expect(String(nextStep)).to.contain("let the upgrade finish").and.not.to.contain("capture");
+  });
+
+  it("runs the newer etcd again after kubeadm's old manifest was put back", async () => {
+    const site = await Site.adopted(1);
+    site.inject({ kind: "owner-upgraded", node, etcd: newTags.etcd });
+    site.inject(edited(node, "etcd", newTags.etcd, oldTags.etcd));
+    const { blockers } = (await site.up()).plan;
+    expect(blockers.flatMap(({ risks = [] }) => risks.map(({ kind }) => kind))).to.deep.equal([]);
+    capture(site);
+    site.world = { ...site.world, incidents: [] };
+    expect((await site.settles()).applied.map(({ kind }) => kind)).not.to.contain("etcdArchiveData");
+    expect(site.live(node, "etcd")).to.contain(newTags.etcd);
+  });
+});
