@@ -29,8 +29,10 @@ function onNode(...settings: readonly string[]): () => Blame {
 
 const missing = (value: string): Blame => ({ value, isOfNode: true });
 
-/** Blames one of the names in a sentence of a program's validation, such as "--a and --b are mutually exclusive". */
-const namedIn = (sentence: string): Blame => ({ settings: sentence.match(/(?<![\w/])-{0,2}[a-zA-Z][\w.-]*\w/g) ?? [] });
+/** Blames one of the names in a sentence of a program's validation, such as "--a and --b are mutually exclusive". Quoted words are values. */
+const namedIn = (sentence: string): Blame => ({
+  settings: sentence.replace(/"[^"]*"/g, "").match(/(?<![\w/])-{0,2}[a-zA-Z][\w.-]*\w/g) ?? [],
+});
 
 /** Sources: spf13/pflag, Go's flag and encoding/json, apimachinery pkg/util/validation/field, component-base featuregate and cli/flag. */
 const ofAnyProgram: readonly Rejection[] = [
@@ -76,7 +78,7 @@ const ofServers: readonly Rejection[] = [
 /** Sources: kubernetes cmd/kubelet/app, pkg/kubelet/{apis/config/validation,cm,eviction}, containerd internal/cri/config. */
 const ofServices: readonly Rejection[] = [
   [
-    /(?:invalid configuration|invalid plugin config): (?:([^:"]+)$|([^:"]*?(?:\(--|`)[^:"]+))/,
+    /(?:invalid configuration|invalid plugin config): (?:([^:"]+)$|([^:"]*?(?:\(--|`)[^:]+))/,
     (a, b) => namedIn(a ?? b),
   ],
   [/grace period must be specified for the soft eviction/, oneOf("evictionSoft", "evictionSoftGracePeriod")],

@@ -28,12 +28,16 @@ export const imageMissing: Cause = {
     }));
     const [first] = all;
     if (first === undefined) return [];
+    const blames = all.map(
+      ({ name }) => ({ of: name, settings: ["image", "imagePullPolicy"], isOfNode: true }) as const,
+    );
     if (all.every(({ name }) => containerOf(node, name)?.imagePullPolicy === "Always"))
       return [
         {
           about: all.length > 1 ? "runtime" : first.name,
           cause: `${listNames(all)} cannot start: imagePullPolicy is Always, and ${first.image} cannot be pulled`,
           evidence: first.line,
+          blames,
           nextStep: `if \`crictl images\` lists the image, set imagePullPolicy to IfNotPresent in ${all.map(({ fileName }) => fileName).join(" and ")}; otherwise correct its name or make the registry reachable`,
         },
       ];
@@ -41,7 +45,9 @@ export const imageMissing: Cause = {
     const obtain = `\`crictl pull ${quoteWord(first.image)}\` shows why the pull fails; without a registry, export ${all.length > 1 ? "the images" : "the image"} on another node with \`ctr -n k8s.io images export images.tar ${images.map(quoteWord).join(" ")}\`, copy the file here and run \`ctr -n k8s.io images import images.tar\``;
     if (all.length > 1) {
       const cause = `${listNames(all)} cannot start: their images are not on the node and cannot be pulled`;
-      return [{ about: "runtime", cause: `${cause} (${images.join(", ")})`, evidence: first.line, nextStep: obtain }];
+      return [
+        { about: "runtime", cause: `${cause} (${images.join(", ")})`, evidence: first.line, nextStep: obtain, blames },
+      ];
     }
     const working = peers.filter((peer) => peer.pod(first.name)?.isWell).map((peer) => imageOf(peer, first.name));
     const other = working.find((image) => image !== undefined && image !== first.image);
@@ -50,7 +56,7 @@ export const imageMissing: Cause = {
         ? `if \`crictl images\` lists it under another name or tag, correct the image in ${first.fileName}`
         : `unless you are upgrading, set the image in ${first.fileName} to ${other}, which another node runs`;
     const cause = `${first.name} cannot start: ${first.image} is not on the node and cannot be pulled`;
-    return [{ about: first.name, cause, evidence: first.line, nextStep: `${correct}; otherwise ${obtain}` }];
+    return [{ about: first.name, cause, evidence: first.line, nextStep: `${correct}; otherwise ${obtain}`, blames }];
   },
 };
 

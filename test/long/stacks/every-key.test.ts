@@ -84,6 +84,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       secretFiles: { "nodes/a/etc/default/kubelet": "TOKEN=hunter22" },
       allowRollback: [{ pod: "kube-scheduler", from: "v1.34.3" }],
       repairsOnly: true,
+      revertWorkingChanges: true,
       accept: ["last-copy-0a1b2c3d4e"],
       etcd,
       probeTimeoutSeconds: 30,

@@ -159,7 +159,8 @@ export function isBeingUpgraded(place: PodContainer, places: readonly PodContain
   if (written === undefined || declared === undefined || isRealVersion(place, written, places)) return false;
   const isNext =
     compareVersions(written.version, declared.version) > 0 && minorsAhead(written.version, declared.version) <= 1;
-  const isUnknownTag = /: not found|manifest unknown/.test(podEvidence(place.node, place.pod) ?? "");
+  const isUnknownTag =
+    /\.0\d/.test(written.tag) || /: not found|manifest unknown/.test(podEvidence(place.node, place.pod) ?? "");
   return place.family !== undefined && written.repository === declared.repository && isNext && !isUnknownTag;
 }
 

@@ -39,7 +39,9 @@ describe("the copy of nodes with declared files", function () {
   for (const [damage, effect] of damages)
     for (const later of [[], reboot])
       it(`passes the rehearsal: ${damage.kind} ${damage.path}${later.length > 0 ? ", and a reboot" : ""}`, async () => {
-        const { world: healthy, controlPlane } = createFileSite(3, true);
+        const { world: healthy, controlPlane: declared } = createFileSite(3, true);
+        // No error blames the stray drop-in's variable.
+        const controlPlane = { ...declared, revertWorkingChanges: effect === "removeFile" };
         const { recorded } = await runUp({ controlPlane, lastRevision: undefined }, memoryWorld(healthy));
         const world = advance([damage, ...later].reduce(injectFault, advance(healthy, 5000)), 100);
         const observations = Object.values(mapValues(world.nodes, (_, name) => observeNode(world, name, controlPlane)));
