@@ -107,7 +107,8 @@ const ofNode: readonly Rejection[] = [
   [/ErrImagePull|ImagePullBackOff|ErrImageNeverPull|InvalidImageName/, onNode("image", "imagePullPolicy")],
   [/failed to get sandbox image "([^"]+)"/, missing],
   [/listen tcp \[?([\da-f.:]+?)\]?:\d+: bind: cannot assign requested address/, missing],
-  [/OutOf(cpu|memory)/, (resource) => onNode(`requests.${resource}`)()],
+  // A static pod is critical, so the kubelet first tries to preempt others.
+  [/(?:OutOf|to reclaim resources: \[\(res: )(cpu|memory)/, (resource) => onNode(`requests.${resource}`)()],
   [/Failed to enforce \w+ Reserved Cgroup Limits on "([^"]+)"/, missing],
   [/configured to not run on a host using cgroup v1/, onNode("failCgroupV1")],
   [/running with swap on is not supported/, onNode("failSwapOn")],
