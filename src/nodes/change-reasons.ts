@@ -17,7 +17,8 @@ export const changeReasons = {
   "etcd-data-moved": {
     meaning:
       "etcd last used another directory than its declared manifest names. The manifest is not written; other repairs continue.",
-    cause: "The data was moved, for example to a faster disk, and the declaration was not updated. Or an upgrade has pointed etcd at an older copy, which the next step then says.",
+    cause:
+      "The data was moved, for example to a faster disk, and the declaration was not updated. Or an upgrade has pointed etcd at an older copy, which the next step then says.",
     act: "Declare the directory that etcd uses, and run `quorate capture --update`. If the declared directory has the right data, accept the risk that the message names.",
     avoid: "Do not start etcd on the old copy. It looks healthy, and lacks every write since the move.",
   },

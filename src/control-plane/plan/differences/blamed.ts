@@ -2,7 +2,7 @@
 
 import type { Blame } from "../../../causes/blame";
 import { editDistance } from "../../../core/edit-distance";
-import { objectsAt, textAt } from "../../../core/json";
+import { isJsonObject, objectsAt, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { observedService, observedUnit, readerStart } from "../../../nodes/files/readers";
 import { containersOf, type ObservedNode, valueIn } from "../../../nodes/observation";
@@ -48,7 +48,7 @@ export function findBlamed(blame: Blame, differences: readonly Difference[]): re
   // guard: blame-one-of-several
   if (narrowed.length === 0 && !named.some(({ length }) => length === candidates.length)) return [];
   // Several rules of one list have the same keys.
-  const rules = candidates.filter(({ change }) => change.flag === undefined && /\[\d+\]$/.test(change.path));
+  const rules = candidates.filter(({ change }) => isJsonObject(change.observed) && /\[\d+\]$/.test(change.path));
   if (narrowed.length === 0) return rules.length > 1 ? [] : candidates;
   return narrowed.map((own) => ({ ...own, pruned: withoutItem(own.change, value ?? "") }));
 }

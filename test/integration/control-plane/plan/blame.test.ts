@@ -412,6 +412,22 @@ describe("the blame for a failure", function () {
     expect(declaration.nodes[node].files[runtimeConfiguration].content).not.to.contain("/data/state");
   });
 
+  it("falls on a list that needs another setting, and not on the words that the error quotes", async () => {
+    const site = await Site.withFiles(1);
+    const working = `${textOf(site, kubeletConfiguration)}kubeReserved: {cpu: 100m}\n`;
+    const error =
+      '"command failed" err="failed to validate kubelet configuration, error: invalid configuration: kubeReservedCgroup (--kube-reserved-cgroup) must be specified when \\"kube-reserved\\" or \\"kube-reserved-compressible\\" included in enforceNodeAllocatable (--enforce-node-allocatable), path: &TypeMeta{Kind:,APIVersion:,}"';
+    writeBroken(
+      site,
+      "kubelet",
+      kubeletConfiguration,
+      `${working}enforceNodeAllocatable: [pods, kube-reserved]\n`,
+      error,
+    );
+    expect((await site.up()).failures).to.deep.equal([]);
+    expect(textOf(site, kubeletConfiguration)).to.equal(working);
+  });
+
   it("leaves the header of a TOML section whole", async () => {
     const site = await Site.withFiles(1);
     const registry = '[plugins."io.containerd.grpc.v1.cri".registry';
