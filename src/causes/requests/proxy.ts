@@ -18,6 +18,7 @@ export const proxyInTheWay: Cause = {
       alsoAbout: [apiComponent],
       cause: `${client} sends its requests for the API server to an HTTP proxy, which does not pass them on`,
       evidence: text,
+      blames: ["HTTPS_PROXY", "https_proxy"].map((value) => ({ value })),
       nextStep:
         client === "kubelet"
           ? "find where HTTPS_PROXY is set with `systemctl show-environment; systemctl cat kubelet`, add the API server's address to NO_PROXY there, then run `systemctl daemon-reload && systemctl restart kubelet`"
