@@ -10,7 +10,7 @@ import {
   mapValues,
   ownValue,
 } from "../../../core/json";
-import { diffProperties, type PropertyChange } from "../../../core/property-diff";
+import { childPath, diffProperties, type PropertyChange } from "../../../core/property-diff";
 import { parsePath } from "../../../core/property-path";
 import { positionIn } from "../../../core/yaml-text";
 import { isHarmfulMembership, isMembershipKey } from "../../etcd/membership";
@@ -39,13 +39,23 @@ export function diffFile(path: string, observed: string, declared: string): File
   const live = wanted?.kind === "invalid" ? undefined : parseWith(parser, observed);
   const changes =
     wanted?.kind === "settings" && live?.kind === "settings"
-      ? diffProperties(comparable(live.value, wanted.value), comparable(wanted.value)).map(withJoiningState)
+      ? diffProperties(comparable(live.value, wanted.value), comparable(wanted.value))
+          .flatMap(byFlag)
+          .map(withJoiningState)
       : diffLines(observed, declared);
   if (changes.length === 0) return { kind: "equal" };
   if (observed.trim() === "") return { kind: "invalid", reason: "it is empty" };
   if (live?.kind === "invalid") return live;
   const isSecret = mayHoldCredential(path, observed) || mayHoldCredential(path, declared);
   return { kind: "differs", changes: isSecret ? changes.map(maskChange) : changes };
+}
+
+/** A command without flags is one string. The first flags that are added to it are settings of their own, like any later ones. */
+function byFlag(change: PropertyChange): readonly PropertyChange[] {
+  const { path, observed, desired } = change;
+  if (!isJsonObject(observed) || typeof desired !== "string" || observed.command !== desired) return [change];
+  const flags = Object.entries(observed).filter(([name]) => name !== "command");
+  return flags.map(([name, value]) => ({ path: childPath(path, name), observed: value, desired: undefined }));
 }
 
 /** Parses a file. The settings are not masked. Returns undefined if the format is unknown, or the file is too large. */

@@ -428,6 +428,26 @@ describe("the blame for a failure", function () {
     expect(textOf(site, kubeletConfiguration)).to.equal(working);
   });
 
+  it("falls on one of the first flags in a unit's command", async () => {
+    const site = await Site.withFiles(1);
+    const path = "/etc/systemd/system/kubelet.service.d/20-site.conf";
+    const content = "[Service]\nExecStartPre=/bin/true\n";
+    Object.assign(site.controlPlane.nodes[node].files, {
+      [path]: { kind: "configuration", content, services: ["kubelet"] },
+    });
+    await site.settles();
+    const withFlags = (flags: string) => content.replace("true", `true ${flags}`);
+    writeBroken(
+      site,
+      "kubelet",
+      path,
+      withFlags("--cloud-provider=vsphere --a=b"),
+      "built-in cloud providers are disabled",
+    );
+    await site.up();
+    expect(textOf(site, path)).to.equal(withFlags("--a=b"));
+  });
+
   it("leaves the header of a TOML section whole", async () => {
     const site = await Site.withFiles(1);
     const registry = '[plugins."io.containerd.grpc.v1.cri".registry';
