@@ -1,5 +1,5 @@
-// Merges a manifest that `kubeadm upgrade` has written with the declared one. kubeadm generates each manifest anew from its own
-// configuration, and so drops whatever the site has added to the manifest itself.
+// Merges the manifest from `kubeadm upgrade` with the declared manifest. kubeadm regenerates each manifest from its configuration,
+// so it drops the settings that were added to the manifest directly.
 
 import { type JsonObject, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";

@@ -25,7 +25,7 @@ const firstStartSeconds = 120;
 const attemptSeconds = 15;
 const backOffSecondsMax = 300;
 
-/** `differences` are those that the failing component reads. */
+/** Returns the blamed changes among the differences in the failing component's manifest and files. */
 export function findBlamed(blame: Blame, differences: readonly Difference[]): readonly BlamedChange[] {
   const { settings, value, file } = blame;
   const all = differences
@@ -134,7 +134,8 @@ export function hasNeverWorked({ at, readers, changedAtSeconds = 0 }: Difference
 
 /** The kubelet counts a pod's restarts from its last manifest on. They must fill the time since then. */
 export function hasPodNeverWorked(node: ObservedNode, pod: string, writtenAtSeconds: number): boolean {
-  const containers = containersOf(node, pod) ?? [];
+  const containers = containersOf(node, pod);
+  if (containers === undefined) return false;
   const lastRun = Math.max(0, ...containers.map((own) => own.finishedAtSeconds ?? own.createdAtSeconds ?? 0));
   const restartCount = Math.max(0, ...containers.map((own) => own.restartCount ?? 0));
   const waits = Array.from({ length: restartCount }, (_, restart) => Math.min(10 * 2 ** restart, backOffSecondsMax));

@@ -34,8 +34,8 @@ export function beforePause(difference: Difference, applied: LastApplied | undef
 }
 
 /**
- * Returns the Pod that the lost manifest's container still runs, or else that of a working peer, if it has working changes. One source
- * gives all of them: a mix could have two flags that contradict each other. `held` are the working changes that `up` does not revert.
+ * Rebuilds a lost manifest with its working changes, from the running container or else from a healthy peer. It uses only one source,
+ * because a mix could have conflicting flags. `held` lists the working changes that `up` does not revert.
  */
 // guard: lost-manifest-without-working-changes
 export function fromWorkingCopy(
