@@ -7,16 +7,19 @@ import { saveLiveSnapshot } from "../../backup/create/live-snapshot";
 import { findBackups } from "../../backup/repository/node-backups";
 import { type OpenedData, openData } from "../../backup/repository/open-data";
 import { readStoppedMember, saveMemberSnapshot } from "../../backup/restore/member-data";
+import { observeAll } from "../../control-plane/converge/round";
 import { newestResponder } from "../../control-plane/plan/restore/request";
 import { isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { observedViews } from "../../etcd/assessment";
 import { clusterHeldBy, mayRun, revisionHeldBy } from "../../etcd/observation";
 import { describeUnused, findArchives, findUnusedData } from "../../etcd/plan/assess/unused-data";
+import { viewOf } from "../../etcd/plan/assess/views";
 import { hasUsableData } from "../../etcd/plan/restore/held-data";
 import { isBlank } from "../../etcd/planning";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
+import type { NodeObservation } from "../../nodes/observation";
 import { diffKeySpaces, type ObjectDiff } from "../../objects/diff";
 import type { EncryptionKeys } from "../../objects/encryption";
 import { zonedTimeText } from "../backup/point";
@@ -54,8 +57,11 @@ export async function costOfSnapshot(
     orNote(notes, `Could not read the data on ${node}`, action);
   const { nodes, etcd, directory } = session;
   const views = observedViews(session.views);
-  const responder = newestResponder(views);
-  const currentFile = responder && (await read(responder, () => saveCurrentData(session, responder)));
+  // The way back must not come from a corrupt member. It takes three hashes to find one.
+  const canCompare = views.filter((view) => view.etcd.status.kind === "seen").length > 2;
+  const hashed = canCompare ? await observeAll(session.site.controlPlane, nodes) : undefined;
+  const responder = newestResponder(hashed?.map(viewOf) ?? views);
+  const currentFile = responder && (await read(responder, () => saveCurrentData(session, responder, hashed)));
   const saved = knownFields({ currentFile });
   const [newest] = views
     .filter((view) => view.node in etcd.members && hasUsableData(view.etcd))
@@ -185,8 +191,13 @@ async function orNote<T>(notes: string[], problem: string, read: () => Promise<T
 }
 
 /** Saves a verified snapshot and returns its path. etcd's API sends one even without a quorum. */
-async function saveCurrentData({ nodes, site, directory }: ObservedSession, node: string): Promise<string> {
+async function saveCurrentData(
+  { nodes, site, directory }: ObservedSession,
+  node: string,
+  observations?: readonly NodeObservation[],
+): Promise<string> {
   const file = join(directory, "current.db");
-  if (!(await saveMemberSnapshot(nodes, node, file))) await saveLiveSnapshot(site.controlPlane, nodes, file);
+  if (!(await saveMemberSnapshot(nodes, node, file)))
+    await saveLiveSnapshot(site.controlPlane, nodes, file, { observations });
   return file;
 }

@@ -16,7 +16,12 @@ import { type CopyIdentity, generationsOf, type Identity, ownershipOf } from "..
 import { identityOfUnused, ownIdentity } from "../../etcd/plan/assess/own-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { findMembership } from "../../etcd/plan/assess/voters";
-import { type ForeignSource, findForeignSource, foreignSource } from "../../etcd/plan/restore/foreign-source";
+import {
+  type ForeignSource,
+  findForeignSource,
+  findUnlinkedSource,
+  foreignSource,
+} from "../../etcd/plan/restore/foreign-source";
 import { memberGoneRisk, otherMembersRisk } from "../../etcd/plan/restore/member-risks";
 import { isListedAt } from "../../etcd/settings";
 import type { NodeObservation } from "../../nodes/observation";
@@ -27,6 +32,7 @@ import { type RestoreSession, sessionConsents } from "./session";
 interface Source {
   readonly file: string;
   readonly key: string;
+  readonly sha256: string;
   readonly identity: CopyIdentity;
   /** The backup that has the nodes' files. */
   readonly backup?: { readonly identity: CopyIdentity };
@@ -35,7 +41,7 @@ interface Source {
 /** @throws RecoveryError "blocked" if a risk is not accepted. */
 export async function checkSource(
   session: RestoreSession,
-  { file, key: source, identity, backup }: Source,
+  { file, key: source, sha256, identity, backup }: Source,
   observations: readonly NodeObservation[],
 ): Promise<void> {
   const { etcd, site, options } = session;
@@ -50,7 +56,10 @@ export async function checkSource(
   // The planner checks the data too. But it does not know whose files these are, and `--settings backup` writes them before it runs.
   const [node = "", path = ""] = options.dataDir?.split(":") ?? [];
   const data = { ...identity, ...identityOfUnused(observedViews(views), { node, path }) };
-  const found = [data, backup?.identity ?? {}].map((copy) => findForeignSource(copy, cluster));
+  const found = [
+    ...[data, backup?.identity ?? {}].map((copy) => findForeignSource(copy, cluster)),
+    findUnlinkedSource({ identity: data, sha256 }, cluster, views),
+  ];
   const foreign =
     (options.finish ?? options.goBack) === true
       ? undefined

@@ -15,7 +15,10 @@ import type { ObserveOptions } from "../../control-plane/node-access";
 import { advice, quorate } from "../../core/advice";
 import type { Consents } from "../../core/consent";
 import { inputError, unsupportedError } from "../../core/errors";
+import { observedViews } from "../../etcd/assessment";
 import type { CopyIdentity } from "../../etcd/identity";
+import { heldClusters } from "../../etcd/plan/assess/cluster-identity";
+import { viewOf } from "../../etcd/plan/assess/views";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
@@ -100,7 +103,11 @@ export async function openSource(
       listRequest(consents, "unchecked-files", data, "restore without checking the CA and the keys");
     const final = options.disableEtcdAuth === true ? withoutAuthentication(session, data, consents) : data;
     // The planner gets only the file. One that the operator has named keeps its own label.
-    if (dirname(final.file) === session.directory) writeLabel(final.file, { identity: data.identity });
+    const wayBack = options.goBack === true && {
+      replacedBy: [...heldClusters(observedViews(observations.map(viewOf)))],
+    };
+    if (dirname(final.file) === session.directory)
+      writeLabel(final.file, { identity: { ...data.identity, ...wayBack } });
     return final;
   } catch (error) {
     opened.keys.close();

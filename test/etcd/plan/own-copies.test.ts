@@ -1,6 +1,7 @@
 // The planner uses only its own cluster's copies. The twin has the same members and the same cluster ID, and a higher revision.
 
 import { expect } from "chai";
+import { newestResponder } from "../../../src/control-plane/plan/restore/request";
 import type { EtcdBackup, EtcdHistory, EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdDeclaration } from "../../../src/etcd/declaration";
 import type { CopyIdentity } from "../../../src/etcd/identity";
@@ -137,5 +138,32 @@ describe("generationsToRecord", () => {
     expect(idsAfter({ marks: [createdAtSeconds, 7] })).to.deep.equal([[createdAtSeconds, 7]]);
     expect(idsAfter({ clusterId: id(77), createdAtSeconds: undefined, marks: [9] })).to.deep.equal([own.marks, [9]]);
     expect(idsAfter({ createdAtSeconds: nowSeconds, marks: [nowSeconds] })).to.deep.equal([[nowSeconds]]);
+  });
+});
+
+describe("a source that nothing links to the cluster", () => {
+  it("needs consent if it has another cluster ID [guard: restore-unlinked-source]", () => {
+    const restored = { lastClusterId: id(77), generations: [{ clusterId: id(77), marks: [9] }] };
+    const restore = { name: "night", source: { kind: "snapshot", file: "/s/copy.db", sha256, revision: 5000 } };
+    const risksWith = (identity: CopyIdentity, history: object) =>
+      planEtcd(inputOf(lost, { ...history, ...stored(identity) }, { restore })).blockers.flatMap(({ risks = [] }) =>
+        risks.map(({ kind }) => kind),
+      );
+    expect(risksWith(twin, restored)).to.deep.equal(["foreign-source"]);
+    expect(risksWith({ ...twin, replacedBy: [id(77)] }, restored)).to.deep.equal([]);
+    expect(risksWith(own, afterRestore)).to.deep.equal([]);
+  });
+});
+
+describe("a rollback of a cluster with a corrupt member", () => {
+  it("quarantines it before any stop, and saves another member's data [guard: keep-corrupt-data-as-way-back]", () => {
+    const hash = { kind: "seen", value: { hash: "1", revision: cluster.revision, compactRevision: 900 } };
+    const views = change(healthy, "cp-0", fields({ hash }));
+    const source = { kind: "snapshot", file: "/s/copy.db", sha256, revision: 10, aboveRevision: 5000 };
+    const restore = { name: "back", source: { ...source, replacesClusters: [clusterId] } };
+    const { steps } = planEtcd(inputOf(views, {}, { restore }));
+    const first = steps.find(({ kind }) => kind === "etcdQuarantineData" || kind === "etcdStopMember");
+    expect(first).to.include({ kind: "etcdQuarantineData", node: "cp-0" });
+    expect([healthy, views].map(newestResponder)).to.deep.equal(["cp-0", "cp-1"]);
   });
 });

@@ -90,6 +90,20 @@ describe("the copies that restores keep", function () {
     expect(plainFiles()).to.deep.equal([]);
   });
 
+  it("takes the way back from no member whose data differs from the majority's", async () => {
+    const [first] = lab.hosts;
+    await lab.etcdctl("put checked right-value", first);
+    await first.run(
+      "systemctl stop etcd; sed -i s/right-value/WRONG-VALUE/g /var/lib/etcd/member/snap/db; systemctl start etcd",
+    );
+    await lab.waitHealthy();
+    expect(await lab.etcdctl("get checked", first)).to.contain("WRONG-VALUE");
+    const output = await site.run("site", 0, rollBack());
+    expect(output).to.contain("node1: quarantine the data");
+    await site.run("site", 0, `${/before the restore: (.*)/.exec(output)?.[1] ?? expect.fail(output)} --yes`);
+    for (const host of lab.hosts) expect(await lab.etcdctl("get checked", host)).to.contain("right-value");
+  });
+
   it("names the full disk before a restore from a survivor changes a node", async () => {
     await (await startWriter()).expectNoLoss(lab.etcdctl, lab.hosts);
     await site.loseData(1, 2);

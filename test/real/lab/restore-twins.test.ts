@@ -118,8 +118,7 @@ for (const isKubernetes of [true, false])
 
     it("asks without a project too, restores staging's data with that consent, and goes back without another", async () => {
       const command = `quorate restore --snapshot ${ofStaging} ${keyOf("staging")} --roll-back --yes`;
-      // Without kube-system, only the state knows which IDs a cluster had before its restores.
-      if (isKubernetes) expect(await site.run(".", 3, `${command} ${site.nodes}`)).to.match(/--accept foreign-source-/);
+      expect(await site.run(".", 3, `${command} ${site.nodes}`)).to.match(/--accept foreign-source-/);
       const [accept] = /--accept foreign-source-\w+/.exec(await site.run("production", 3, command)) ?? [];
       expect(await owner()).to.equal("production");
       const output = await site.run("production", 0, `${command} ${accept}`);

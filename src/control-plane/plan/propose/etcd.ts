@@ -229,6 +229,8 @@ function findRekeyedWriters(
     .map(({ node }) => node)
     .filter((name) => {
       const node = observedNode(observations, name);
-      return node !== undefined && manifestOf(node, "kube-apiserver") !== undefined;
+      return (
+        node !== undefined && (node.manifests.kind === "unknown" || manifestOf(node, "kube-apiserver") !== undefined)
+      );
     });
 }

@@ -9,6 +9,7 @@ import { openedRestore } from "../../../etcd/declaration";
 import { answered } from "../../../etcd/observation";
 import { isEmptyStore } from "../../../etcd/plan/adopt";
 import { heldClusters } from "../../../etcd/plan/assess/cluster-identity";
+import { outvotedNodes } from "../../../etcd/plan/assess/corruption";
 import { discardMisroutedAnswers } from "../../../etcd/plan/assess/misrouting";
 import { withRetiredVoters } from "../../../etcd/plan/assess/retired-voters";
 import { replacedData } from "../../../etcd/plan/restore/discarded-data";
@@ -42,10 +43,11 @@ export function hasRestoredData(etcd: EtcdDeclaration, views: readonly EtcdNodeV
   return heldClusters(observedViews(views)).some((id) => restoredClusterIds(etcd).includes(id));
 }
 
-/** Returns the responding member that has the highest revision. Leaves out learners, which send no snapshot, and empty members. */
+/** Returns the responding member that has the highest revision. Leaves out learners, which send no snapshot, and empty or corrupt members. */
 export function newestResponder(views: readonly EtcdNodeView[]): string | undefined {
+  const corrupt = outvotedNodes(views);
   const responders = observedViews(views).flatMap(({ node, etcd }) => {
-    const status = answered(etcd.status);
+    const status = corrupt.includes(node) ? undefined : answered(etcd.status);
     if (status === undefined || status.isLearner || isEmptyStore(status.revision, answered(etcd.keyCount))) return [];
     return [{ node, revision: status.revision }];
   });

@@ -11,7 +11,7 @@ type KnownHash = ReturnType<typeof knownHashes>[number];
  * Compares the hashes of the nodes in the quorum. Hashes at an earlier revision can prove corruption but not health, because the data may
  * have diverged since.
  */
-export function compareHashes(views: readonly EtcdNodeView[], quorum: EtcdQuorum): HashComparison {
+export function compareHashes(views: readonly EtcdNodeView[], quorum: Pick<EtcdQuorum, "nodes">): HashComparison {
   const newest = groupHashes(knownHashes(views, quorum, false));
   const all = groupHashes([...knownHashes(views, quorum, false), ...knownHashes(views, quorum, true)]);
   // Only the first group with a mismatch is used. The groups after it are smaller or older, and are ignored.
@@ -32,7 +32,14 @@ export function compareHashes(views: readonly EtcdNodeView[], quorum: EtcdQuorum
   };
 }
 
-function knownHashes(views: readonly EtcdNodeView[], quorum: EtcdQuorum, isEarlier: boolean) {
+/** Returns the responding members whose data differs from their cluster's majority, also in a cluster that a restore replaces. */
+// guard: keep-corrupt-data-as-way-back
+export function outvotedNodes(views: readonly EtcdNodeView[]): readonly string[] {
+  const clusters = Map.groupBy(observedViews(views), ({ etcd }) => answered(etcd.status)?.clusterId);
+  return [...clusters.values()].flatMap((own) => compareHashes(own, { nodes: own.map(({ node }) => node) }).corrupt);
+}
+
+function knownHashes(views: readonly EtcdNodeView[], quorum: Pick<EtcdQuorum, "nodes">, isEarlier: boolean) {
   return observedViews(views).flatMap(({ node, etcd }) => {
     const newest = answered(etcd.hash);
     const known = isEarlier ? newest?.earlier : newest;

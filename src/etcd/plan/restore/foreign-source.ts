@@ -2,7 +2,8 @@
 // one that most needs the right source.
 
 import type { Risk } from "../../../core/consent/risk";
-import { type CopyIdentity, copyName, type Identity, identityName, ownershipOf } from "../../identity";
+import { type EtcdNodeView, observedViews } from "../../assessment";
+import { type CopyIdentity, copyName, generationsOf, type Identity, identityName, ownershipOf } from "../../identity";
 import type { EtcdPlanInput } from "../../planning";
 import { identityOn, ownIdentity } from "../assess/own-identity";
 
@@ -11,12 +12,36 @@ export interface ForeignSource {
   readonly risk: Risk<"foreign-source">;
 }
 
+/** The way back from a rollback needs no second consent. */
+function isWayBack({ replacedBy = [] }: CopyIdentity, { generations }: Identity): boolean {
+  return replacedBy.some((id) => id === generations.at(-1)?.clusterId);
+}
+
 /** Returns undefined unless the source is known to be from another cluster. */
 export function findForeignSource(source: CopyIdentity, cluster: Identity): ForeignSource | undefined {
-  // The way back from a rollback needs no second consent.
-  if (source.replacedBy?.some((id) => id === cluster.generations.at(-1)?.clusterId)) return undefined;
   const ownership = ownershipOf(source, cluster);
-  return ownership.kind === "foreign" ? foreignSource(source, cluster, ownership.evidence) : undefined;
+  const isForeign = ownership.kind === "foreign" && !isWayBack(source, cluster);
+  return isForeign ? foreignSource(source, cluster, ownership.evidence) : undefined;
+}
+
+/**
+ * Finds a source with a cluster ID that the cluster is not known to have had, and no kube-system to compare. It may be from before a
+ * restore, or from a twin. The source of the nodes' last restore has passed this check.
+ */
+// guard: restore-unlinked-source
+export function findUnlinkedSource(
+  { identity, sha256 }: { readonly identity: CopyIdentity; readonly sha256: string },
+  cluster: Identity,
+  views: readonly EtcdNodeView[],
+): ForeignSource | undefined {
+  const hasOtherId = cluster.generations.length > 0 && generationsOf(identity, cluster)?.length === 0;
+  const wasRestored = observedViews(views).some(
+    ({ lastRestore }) => lastRestore?.source.kind === "snapshot" && lastRestore.source.sha256 === sha256,
+  );
+  const isUnknown = ownershipOf(identity, cluster).kind === "unknown";
+  if (!hasOtherId || !isUnknown || wasRestored || isWayBack(identity, cluster)) return undefined;
+  const message = "the data may be from another cluster: it has another cluster ID, and no kube-system links the two";
+  return { ...foreignSource(identity, cluster, ""), message };
 }
 
 export function foreignSource(source: CopyIdentity, cluster: Identity, evidence: string): ForeignSource {

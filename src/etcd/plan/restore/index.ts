@@ -23,6 +23,7 @@ import { stopMember } from "../../steps/stop-member";
 import { stopWriters } from "../../steps/stop-writers";
 import { waitForMember } from "../../steps/wait-for-member";
 import { canBumpRevision } from "../../version";
+import { outvotedNodes } from "../assess/corruption";
 import { identityOn, ownIdentity } from "../assess/own-identity";
 import { diskFullBlocker } from "../disk-space";
 import { prepareDataDirectory } from "../members/replace";
@@ -147,32 +148,37 @@ function stopAll(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {
   const ordered = [...planning.settings].sort(
     (a, b) => Number(isLast(a.node)) - Number(isLast(b.node)) || (a.node < b.node ? -1 : 1),
   );
-  return ordered.flatMap(({ node }) => {
+  const old = ordered.filter(({ node }) => {
     const etcd = etcdOf(planning, node);
-    if (etcd === undefined || !canRun(etcd) || isRestoredData(etcd, goal)) return [];
-    const reason = "an old member left running could be mistaken for a member of the restored cluster";
-    return [...markCrashing(planning, goal, node), stopMember(planning, node, reason)];
+    return etcd !== undefined && canRun(etcd) && !isRestoredData(etcd, goal);
   });
+  const reason = "an old member left running could be mistaken for a member of the restored cluster";
+  return [
+    ...old.flatMap(({ node }) => markBadData(planning, goal, node)),
+    ...old.map(({ node }) => stopMember(planning, node, reason)),
+  ];
 }
 
 /**
- * Marks a member's data as bad (quarantines it) if the data crashes etcd. Without the mark, a later plan would see an ordinary stopped
- * member and try to start it.
+ * Quarantines a member's data if it crashes etcd, or differs from the majority's. Once the members are stopped, nothing else shows that,
+ * and a later plan or the way back would use it.
  */
-function markCrashing(planning: Planning, goal: RestoreGoal, node: string): readonly EtcdStep[] {
+function markBadData(planning: Planning, goal: RestoreGoal, node: string): readonly EtcdStep[] {
   const { source } = goal.restore;
   const isCrashing = planning.assessment.members.some(
     (member) => member.node === node && member.state === "crash-looping",
   );
-  const memberId = etcdOf(planning, node)?.data.identity?.memberId;
+  const { identity, isQuarantined } = etcdOf(planning, node)?.data ?? {};
+  const isCorrupt = !isQuarantined && outvotedNodes(planning.input.views).includes(node);
+  const memberId = identity?.memberId;
   const isSource = source.kind === "survivor" && source.node === node;
-  if (!isCrashing || isSource || memberId === undefined) return [];
+  if (!(isCrashing || isCorrupt) || isSource || memberId === undefined) return [];
   return [
     quarantineData(
       planning,
       node,
       memberId,
-      `the data on ${node} crashes etcd and must not be treated as intact later`,
+      `the data on ${node} ${isCrashing ? "crashes etcd" : "differs from the majority's"} and must not be treated as intact later`,
     ),
   ];
 }

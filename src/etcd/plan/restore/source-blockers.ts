@@ -15,7 +15,7 @@ import { ownIdentity } from "../assess/own-identity";
 import { restoreOf } from "../assess/unused-data";
 import { blocker } from "../plan-part";
 import { type Discard, findDiscards, restoreConsents } from "./discarded-data";
-import { findForeignSource, findForeignSurvivor } from "./foreign-source";
+import { findForeignSource, findForeignSurvivor, findUnlinkedSource } from "./foreign-source";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./goal";
 import { describeSource } from "./held-data";
 import { adviseStored } from "./newest-stored";
@@ -53,13 +53,12 @@ function openingBlocker(planning: Planning, goal: RestoreGoal, consents: Consent
       sourceComparison.obstacle,
       "set QUORATE_AGE_IDENTITY_FILE to the file with that key, and run the same command again",
     );
-  const foreign =
-    source.kind === "survivor"
-      ? findForeignSurvivor(input, source.node)
-      : findForeignSource(
-          sourceComparison?.identity ?? storedWith(input.history, source.sha256)?.identity ?? {},
-          ownIdentity(input),
-        );
+  const checkSnapshot = (sha256: string) => {
+    const identity = sourceComparison?.identity ?? storedWith(input.history, sha256)?.identity ?? {};
+    const cluster = ownIdentity(input);
+    return findForeignSource(identity, cluster) ?? findUnlinkedSource({ identity, sha256 }, cluster, input.views);
+  };
+  const foreign = source.kind === "survivor" ? findForeignSurvivor(input, source.node) : checkSnapshot(source.sha256);
   if (foreign === undefined) return undefined;
   const nextStep = advice`check the stack and the source; ${quorate("backup", "list")} shows this cluster's backups`;
   return consents.ask(blocker("etcd-restore-source", source.node ?? first, foreign.message, nextStep), foreign.risk);
