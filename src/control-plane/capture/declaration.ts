@@ -15,6 +15,7 @@ import { viewOf } from "../../etcd/plan/assess/views";
 import { podNameOf } from "../../etcd/runners";
 import { resolveMember } from "../../etcd/settings";
 import { lowerVersion } from "../../etcd/version";
+import { findLastingApiFailures } from "../../nodes/api/failures";
 import { podSchema } from "../../nodes/declaration";
 import { describeUnreadable } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd/pod";
@@ -247,6 +248,9 @@ function podObjection(
     const kind = health.kind === "pending" ? "unproven" : "faulty";
     return { kind, reason: `the pod is not healthy with its live manifest: ${health.reason}` };
   }
+  // A scheduler that cannot reach the API server still passes its probes.
+  const failure = findLastingApiFailures(node).find(({ about }) => about === name);
+  if (failure !== undefined) return { kind: "faulty", reason: `the pod runs, but ${failure.problem}` };
   if (isPodStable(node, name, file.fileName)) return undefined;
   return { kind: "unproven", reason: "it has not run with its manifest for long enough" };
 }

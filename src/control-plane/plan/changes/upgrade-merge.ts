@@ -14,7 +14,7 @@ import { mainContainer, manifestPod, type PodContainer } from "./live-pod";
 
 /** What earlier releases of kubeadm wrote, and later ones leave out. Source: kubernetes cmd/kubeadm/app/phases/{controlplane,etcd}. */
 const retiredByKubeadm = [
-  ...["--insecure-port", "--port", "--address", "--cloud-provider", "--cloud-config", "--flex-volume-plugin-dir"],
+  ...["--insecure-port", "--port", "--address", "--flex-volume-plugin-dir"],
   ...["--experimental-initial-corrupt-check", "--experimental-watch-progress-notify-interval"],
   ...["etc-pki", "flexvolume-dir"],
 ];

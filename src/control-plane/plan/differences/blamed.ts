@@ -2,7 +2,7 @@
 
 import type { Blame } from "../../../causes/blame";
 import { editDistance } from "../../../core/edit-distance";
-import { isJsonObject, objectsAt, textAt } from "../../../core/json";
+import { isJsonList, isJsonObject, objectsAt, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { observedService, observedUnit, readerStart } from "../../../nodes/files/readers";
 import { containersOf, type ObservedNode, valueIn } from "../../../nodes/observation";
@@ -36,7 +36,7 @@ export function findBlamed(blame: Blame, differences: readonly Difference[]): re
     return inFile.length === 1 ? inFile : [];
   }
   const withValue = (some: readonly BlamedChange[]) =>
-    value === undefined ? [] : some.filter((own) => hasValue(own.change, value) || movesPath(own, value));
+    value === undefined ? [] : some.filter((own) => isOnlyOf(own.change, value) || movesPath(own, value));
   const named = (settings ?? []).flatMap((name) =>
     differences
       .map((difference) => all.filter((own) => own.difference === difference && hasName(own.change, name)))
@@ -93,6 +93,12 @@ export function hasValue(change: PropertyChange, value: string): boolean {
   return isKey || (pattern.test(live ?? "") && !pattern.test(declared ?? ""));
 }
 
+/** An added list, such as `env`, is one change. Its revert would also remove the items that nothing blames. */
+function isOnlyOf(change: PropertyChange, value: string): boolean {
+  const items = isJsonList(change.observed) && change.desired === undefined ? change.observed : [change.observed];
+  return items.length > 0 && items.every((observed) => hasValue({ ...change, observed }, value));
+}
+
 /** Checks whether a change of a volume or its mount has taken the path from the pod. */
 function movesPath({ difference: { at, subject }, change }: BlamedChange, path: string): boolean {
   const pod = at.declared.staticPods[subject] ?? {};
@@ -125,7 +131,8 @@ export function hasNeverWorked({ at, readers, changedAtSeconds = 0 }: Difference
     const { restarts = 0 } = observedService(at.node, reader) ?? {};
     const startedAt = readerStart(at.node, reader);
     // A service that keeps running has worked once it has started a container.
-    const containers = restarts === 0 ? (valueIn(at.node.containers)?.containers ?? []) : [];
+    const containers = restarts === 0 && startedAt !== undefined ? valueIn(at.node.containers)?.containers : [];
+    if (containers === undefined) return false;
     if (containers.some(({ startedAtSeconds = 0 }) => startedAtSeconds > (startedAt ?? Infinity))) return false;
     const lastStart = startedAt ?? observedUnit(at.node, reader)?.lastStartAtSeconds ?? at.nowSeconds;
     return lastStart - changedAtSeconds <= firstStartSeconds + restarts * attemptSeconds;
@@ -136,6 +143,9 @@ export function hasNeverWorked({ at, readers, changedAtSeconds = 0 }: Difference
 export function hasPodNeverWorked(node: ObservedNode, pod: string, writtenAtSeconds: number): boolean {
   const containers = containersOf(node, pod);
   if (containers === undefined) return false;
+  // A pod without containers has never started, unless they were all removed. Then the node has no older container either.
+  const isOlder = ({ createdAtSeconds = Infinity }) => createdAtSeconds <= writtenAtSeconds + firstStartSeconds;
+  if (containers.length === 0) return valueIn(node.containers)?.containers.some(isOlder) === true;
   const lastRun = Math.max(0, ...containers.map((own) => own.finishedAtSeconds ?? own.createdAtSeconds ?? 0));
   const restartCount = Math.max(0, ...containers.map((own) => own.restartCount ?? 0));
   const waits = Array.from({ length: restartCount }, (_, restart) => Math.min(10 * 2 ** restart, backOffSecondsMax));

@@ -93,7 +93,8 @@ export function findFaults(
   const [suspected] = faults.size > 0 ? [] : blamedBy(failures.ofRequests);
   const ofRequest = suspected && faultOf(suspected.difference, [suspected]);
   if (suspected && ofRequest) faults.set(suspected.difference, { ...ofRequest, isSuspected: true });
-  const broken = [...failures.down, ...failures.failing];
+  const idle = at.drifts.flatMap((drift) => (drift.kind === "api-check-failed" ? drift.about : []));
+  const broken = [...failures.down, ...failures.failing, ...idle];
   const doubtful = [...new Set(broken.flatMap((component) => readBy(component, differences)))];
   return { faults, doubtful, undecided, lost };
 }

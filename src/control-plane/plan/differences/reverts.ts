@@ -16,9 +16,10 @@ import { fileFacts } from "../changes/applied-files";
 import { declaredAt } from "../files/changes";
 import { type FileNode, isWorking, memberOf } from "../files/components";
 import { isShared } from "../gate/unproven";
-import { type Difference, describeDifference, leavesOf } from "./difference";
+import { type Difference, describeDifference, leavesOf, listDifferences } from "./difference";
 import { lacksRights } from "./faults";
 import { isOrdinary, isTuning } from "./ordinary";
+import { keysOf } from "./setting";
 
 const namesMax = 3;
 
@@ -30,7 +31,7 @@ export function isOrdinaryDrift(
   others = difference.changes,
 ): boolean {
   const { at, part, subject, readers } = difference;
-  if (part === "attributes") return !isTighter(change);
+  if (part === "attributes") return !isTighter(change) && !(change.path === "owner" && hasOtherUser(at));
   if (part === "manifest" && isLostMount(change)) return true;
   const components = readers.map((reader) => (reader === memberOf(at) ? "etcd" : componentOfService(reader)));
   const holdsForAll = (test: (component: string, leaf: PropertyChange) => boolean): boolean =>
@@ -50,6 +51,12 @@ function isTighter({ path, observed, desired }: PropertyChange): boolean {
   const isRoot = (owner: unknown): boolean => /^(root|0):/.test(String(owner));
   if (path === "owner") return isRoot(observed) && !isRoot(desired);
   return path === "mode" && !lacksRights(desired, observed, 0o7777) && !lacksRights(observed, desired, 0o500);
+}
+
+/** A program that now runs as another user may need the new owner of a file. */
+function hasOtherUser(at: FileNode): boolean {
+  const changes = listDifferences(at).flatMap((difference) => difference.changes.flatMap(leavesOf));
+  return changes.some((change) => ["User", "Group", "runAsUser", "runAsGroup"].includes(keysOf(change).at(-1) ?? ""));
 }
 
 /** Checks whether another node works with the declared value of this setting today. */

@@ -3,8 +3,11 @@
 import { expect } from "chai";
 import { updateDeclaration } from "../../../../src/control-plane/capture/declaration";
 import { mapPods } from "../../../../src/control-plane/plan/changes/adopt";
+import { hasPodNeverWorked } from "../../../../src/control-plane/plan/differences/blamed";
+import { planOnce } from "../../../../src/control-plane/plan/planner";
 import { sha256Of } from "../../../../src/nodes/files/record";
-import { fileAt } from "../../../../src/nodes/world/disk";
+import { seen, unknown } from "../../../../src/nodes/observation";
+import { fileAt, setAttributes } from "../../../../src/nodes/world/disk";
 import { advance, observeNode } from "../../../../src/simulator";
 import { kubeadmPaths } from "../../../../src/simulator/kubeadm-files";
 import {
@@ -18,6 +21,7 @@ import {
   upgraded,
   writesOf,
 } from "../../../control-plane/plan/changes/site";
+import { api } from "../../../nodes/api-builders";
 
 const node = "cp-0";
 const apiServer = "kube-apiserver";
@@ -156,6 +160,42 @@ describe("a change that was never captured", function () {
     await site.settles();
     site.inject(write(kubeletConfiguration, `${textOf(site, kubeletConfiguration)}podPidsLimit: 4096\n`));
     await expectAsks(site);
+  });
+
+  it("is neither captured nor offered for capture while its pod holds no lease", async () => {
+    const site = await Site.adopted(1);
+    editPod(site, node, (own) => Object.assign(own, { env: [{ name: "A", value: "b" }] }), "kube-scheduler");
+    const idle = api({ "kube-scheduler-lease": { lease: undefined } });
+    const observations = [{ ...observeNode(site.world, node, site.controlPlane), api: idle }];
+    const history = { ...site.recorded, backups: [] };
+    const { blockers } = planOnce({ controlPlane: site.controlPlane, observations, history });
+    expect(JSON.stringify(blockers)).to.contain("kube-scheduler fails").and.not.to.contain("capture");
+    const { adopted, kept } = updateDeclaration(site.controlPlane, observations, history);
+    expect([adopted, kept.map(({ reason }) => reason)]).to.deep.equal([
+      [],
+      ["the pod runs, but no kube-scheduler holds the leader lease"],
+    ]);
+  });
+
+  it("keeps a file's new owner while a unit has another user", async () => {
+    const site = await Site.withFiles(1);
+    site.world = setAttributes(site.world, node, kubeletConfiguration, { owner: "kube:kube" });
+    expect(reasonsOf(site.preview())).to.deep.equal([]);
+    const dropIn = kubeadmPaths.kubeletDropIn;
+    site.inject(write(dropIn, `${textOf(site, dropIn)}User=kube\n`));
+    const { applied } = await site.up();
+    expect(applied).to.deep.equal([]);
+  });
+
+  it("is blamed only on evidence that its pod has never worked", async () => {
+    const site = await Site.adopted(1);
+    const observed = observeNode(site.world, node, site.controlPlane);
+    const writtenAt = 10 ** 9;
+    const withOther = (createdAtSeconds: number) =>
+      seen({ ...observed.containers.value, containers: [{ pod: "etcd", createdAtSeconds }] });
+    const cases = [withOther(writtenAt - 5), withOther(writtenAt + 86_400), unknown("the runtime is down")];
+    const answers = cases.map((containers) => hasPodNeverWorked({ ...observed, containers }, apiServer, writtenAt));
+    expect(answers).to.deep.equal([true, false, false]);
   });
 
   it("loses only the unknown flag of a unit's command line", async () => {
