@@ -65,6 +65,7 @@ const ofServers: readonly Rejection[] = [
   [/authorization-mode "(\w+)" is not a valid mode/, oneOf("--authorization-mode")],
   [/"-?([\w-]+)" is not in the list of known controllers/, oneOf("--controllers")],
   [/group version (\S+) that has not been registered/, oneOf("--runtime-config")],
+  [/unknown api groups /, oneOf("--runtime-config")],
   [/no configuration has been provided/, oneOf("--kubeconfig", "clientConnection")],
   [/specified --service-cluster-ip-range is too large/, oneOf("--service-cluster-ip-range")],
   [
@@ -84,7 +85,10 @@ const ofServices: readonly Rejection[] = [
   [/grace period must be specified for the soft eviction/, oneOf("evictionSoft", "evictionSoftGracePeriod")],
   [/unsupported eviction signal ([\w.]+)/, oneOf("evictionHard", "evictionSoft")],
   [/invalid Node Allocatable configuration/, oneOf("kubeReserved", "systemReserved", "evictionHard")],
-  [/static policy requires systemreserved\.cpu/, oneOf("cpuManagerPolicy", "kubeReserved", "systemReserved")],
+  [
+    /static policy requires systemreserved\.cpu|reserved CPU resources for static policy/,
+    oneOf("cpuManagerPolicy", "kubeReserved", "systemReserved"),
+  ],
   [/differs from state checkpoint policy/, oneOf("cpuManagerPolicy", "memoryManagerPolicy")],
   [/unknown policy: "([\w-]+)"/, (value) => ({ value })],
   [/labels specified with --node-labels: \[([^\s\]]+)/, oneOf("--node-labels")],

@@ -14,11 +14,13 @@ import {
   type EtcdWorld,
   happened,
   hasProcess,
+  memberData,
   newData,
   newGroup,
   refused,
   type WorldSnapshot,
   worldNode,
+  worldNodes,
 } from "../world/etcd-world";
 import { kubeSystemUidOf } from "../world/kube-system";
 import { disturbsVoteAndData, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
@@ -124,7 +126,11 @@ function install(
   if (own === undefined) return refused(world, `couldn't find local name "${node.memberName}" in the initial cluster`);
   const revision = snapshot.revision + (step.canBumpRevision ? bumpOf(step) : 0);
   const namespace = knownFields({ kubeSystemUid: kubeSystemUidOf(world, snapshot.group) });
-  const group = world.groups[clusterId] ?? { ...newGroup(clusterId, members, revision, "restored"), ...namespace };
+  // A second attempt has the first one's ID. It starts afresh if no member has that data any more, and it reuses no revision.
+  const earlier = world.groups[clusterId];
+  const isHeld = worldNodes(world).some((other) => memberData(other)?.group === clusterId);
+  const joined = isHeld || revision <= (earlier?.revision ?? 0) ? earlier : undefined;
+  const group = joined ?? { ...newGroup(clusterId, members, revision, "restored"), ...namespace };
   const compacted = step.canBumpRevision ? { ...group, compactRevision: revision } : group;
   const data = newData(clusterId, own.id, revision, 1, members);
   return happened(changeNode({ ...world, groups: { ...world.groups, [clusterId]: compacted } }, step.node, { data }));

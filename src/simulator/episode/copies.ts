@@ -20,26 +20,29 @@ interface Generation {
 
 /** The clusters that have held the data, oldest first. Revisions are comparable only within one cluster. */
 export class Lineage {
-  private readonly generations: Generation[];
+  private generations: readonly Generation[];
 
   constructor(first: string) {
     this.generations = [{ group: first }];
   }
 
-  /** Records a restore, once per restored cluster. */
+  /** Records a restore, once per restored cluster. A restore that goes on after a return by hand is the newest again. */
   addRestore(group: string, revision: number, source: Copy): void {
-    if (!this.has(group)) this.generations.push({ group, origin: { revision, source } });
+    if (this.generations.at(-1)?.group !== group) this.putLast({ group, origin: { revision, source } });
   }
 
   /** Records a rollback that the operator asked for. The restored cluster then counts as newer than all earlier data. */
   addRollback(group: string): void {
-    if (!this.has(group)) this.generations.push({ group });
+    if (this.generations.at(-1)?.group !== group) this.putLast({ group });
   }
 
   /** Records that someone has returned to a cluster by hand, whatever came after it. */
   addReturn(group: string): void {
-    const index = this.generations.findIndex((generation) => generation.group === group);
-    if (index >= 0) this.generations.push(...this.generations.splice(index, 1).map(() => ({ group })));
+    if (this.has(group)) this.putLast({ group });
+  }
+
+  private putLast(generation: Generation): void {
+    this.generations = [...this.generations.filter(({ group }) => group !== generation.group), generation];
   }
 
   has(group: string): boolean {
