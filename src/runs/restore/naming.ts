@@ -23,7 +23,12 @@ export function nameRestore(
   observations: readonly NodeObservation[],
 ): NamedRestore {
   const { stack, site } = session;
-  const naming = nameFromRecord(session, source, observations, sessionConsents(session, observations));
+  const naming = nameFromRecord(
+    { ...session, history: site.history() },
+    source,
+    observations,
+    sessionConsents(session, observations),
+  );
   if (naming.kind === "refused") throw Object.assign(refusal(naming.reason, naming), { risks: naming.risks });
   if (naming.kind === "resumed") return { name: naming.name, isResumed: true };
   const fresh = `${new Date().toISOString().slice(0, 10).replaceAll("-", "")}-${randomBytes(4).toString("hex")}`;

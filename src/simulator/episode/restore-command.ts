@@ -83,6 +83,7 @@ export async function openRestore(
 
 /** A refusal of the command itself that has no way on sends the operator to `doctor`, and so to `up`. */
 function withNextActions(refusal: Refusal): Refusal {
+  if (refusal.nextActions?.[0]?.kind === "accept") return refusal;
   const printed = actionsOf(refusal);
   const accepts = printed.filter(({ kind }) => kind === "accept");
   const others = printed.filter((action) => !accepts.includes(action));
@@ -101,7 +102,12 @@ function prepare(site: Site, options: RestoreOptions, consents: CommandConsents,
   if ("reason" in source) return source;
   const session = { etcd, views, options: { ...options, accept, finish: options.source.kind === "finish" } };
   const scope = scopeOf({ controlPlane: declared, observations, history });
-  const naming = nameFromRecord(session, source, observations, consents.about(scope));
+  const naming = nameFromRecord(
+    { ...session, history: { backups: [], ...history } },
+    source,
+    observations,
+    consents.about(scope),
+  );
   if (naming.kind === "refused") return naming;
   const name = naming.kind === "resumed" ? naming.name : fresh;
   if (source.kind === "survivor")

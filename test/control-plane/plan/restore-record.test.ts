@@ -27,7 +27,7 @@ const { etcd } = controlPlane;
 const names = Object.keys(etcd.members);
 const sha256 = "a".repeat(64);
 const refusedName = (options, source, observations) =>
-  nameFromRecord({ etcd, options }, source, observations, testConsents()).message;
+  nameFromRecord({ etcd, options, history: { backups: [] } }, source, observations, testConsents()).message;
 const lose = (node) => [
   { kind: "service-stopped", node, service: "kubelet" },
   { kind: "member-fault", node, fault: { kind: "etcd-killed", node } },

@@ -5,11 +5,13 @@ import { acceptRisks, advice, quorate } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import { kindOfId } from "../../../core/consent/ids";
 import type { Risk } from "../../../core/consent/risk";
-import { observedViews } from "../../../etcd/assessment";
+import { type EtcdHistory, observedViews } from "../../../etcd/assessment";
 import type { EtcdDeclaration, EtcdRestore } from "../../../etcd/declaration";
 import { revisionHeldBy } from "../../../etcd/observation";
 import { heldClusters } from "../../../etcd/plan/assess/cluster-identity";
+import { whyEmptied, withDeclaredIdentity } from "../../../etcd/plan/assess/emptied";
 import { viewOf } from "../../../etcd/plan/assess/views";
+import { servingClusters } from "../../../etcd/plan/assess/votes";
 import { hasUsableData } from "../../../etcd/plan/restore/held-data";
 import { revisionBump } from "../../../etcd/steps/restore-snapshot";
 import type { NodeObservation } from "../../../nodes/observation";
@@ -39,12 +41,16 @@ export type Naming =
   | { readonly kind: "new"; readonly alreadyDone?: string }
   | ({ readonly kind: "refused"; readonly reason: "restore-not-needed" } & Pick<
       Blocker,
-      "message" | "nextStep" | "risks"
+      "message" | "nextStep" | "nextActions" | "risks"
     >);
 
 /** The name determines the new cluster's ID, so an interrupted restore resumes only under its own, and a new one must never reuse one. */
 export function nameFromRecord(
-  { etcd, options }: { readonly etcd: EtcdDeclaration; readonly options: CommandOptions },
+  {
+    etcd,
+    options,
+    history,
+  }: { readonly etcd: EtcdDeclaration; readonly options: CommandOptions; readonly history: EtcdHistory },
   source: SourceKey,
   observations: readonly NodeObservation[],
   consents: Consents,
@@ -71,8 +77,16 @@ export function nameFromRecord(
   // guard: repeat-restore
   if (discards && views.some((view) => hasUsableData(view.etcd)) && !consents.accepts(risk)) {
     const named = consents.name(risk);
-    const nextStep = advice`run ${quorate("doctor")} to see what the cluster needs; only to discard the writes since then, ${acceptRisks([named.id])}`;
-    return { kind: "refused", reason: "restore-not-needed", message: alreadyDone, nextStep, risks: [named] };
+    const facts = { etcd, views, history: withDeclaredIdentity(etcd, history) };
+    const refusal = { kind: "refused", reason: "restore-not-needed", message: alreadyDone, risks: [named] } as const;
+    const accept = acceptRisks([named.id]);
+    // For an emptied cluster, doctor would advise this same restore.
+    if (servingClusters(etcd, views).some((quorum) => whyEmptied(facts, quorum) !== undefined)) {
+      const nextStep = advice`the running cluster started empty; to discard what it has stored since, ${accept}`;
+      return { ...refusal, nextStep, nextActions: [{ kind: "accept", ids: [named.id] }] };
+    }
+    const nextStep = advice`run ${quorate("doctor")} to see what the cluster needs; only to discard the writes since then, ${accept}`;
+    return { ...refusal, nextStep };
   }
   return { kind: "new", alreadyDone };
 }
