@@ -138,18 +138,26 @@ describe("a restore that would discard data", function () {
       expect(expectExit(await restore("--accept", earlier), 0)).not.to.contain("restore-not-needed");
     });
 
-    let id = "";
+    /** An ID from before the first restore is refused as a repeat, which has a consent of its own. */
+    async function repeatWith(outdated: string) {
+      const [repeat = ""] = idsIn(expectExit(await restore("--accept", outdated), 3));
+      expect(repeat).to.match(/^repeat-restore-/);
+      const output = expectExit(await restore("--accept", outdated, "--accept", repeat), 3);
+      return { repeat, output, id: idsIn(output).find((own) => own.startsWith("discard-data-")) ?? "" };
+    }
+
+    let stale = "";
     await put("new");
     await withWriter(async (writer) => {
       await onAll("systemctl stop etcd");
       forgetState(site);
       expectExit(await restore(), 3);
       fs.cpSync(at("stale"), at("state"), { recursive: true });
-      const output = expectExit(await restore("--accept", earlier), 3);
+      const { output, id } = await repeatWith(earlier);
       expect(output)
         .to.match(/ [1-9]\d* objects? will vanish/)
         .and.to.match(/accepts\s+nothing/);
-      [id = ""] = idsIn(output);
+      stale = id;
       await onAll("systemctl start --no-block etcd");
       await lab.waitHealthy();
       await writer.expectNoLoss(lab.etcdctl, lab.hosts);
@@ -157,8 +165,8 @@ describe("a restore that would discard data", function () {
 
     await put("newer");
     await onAll("systemctl stop etcd");
-    [id = ""] = idsIn(expectExit(await restore("--accept", id), 3));
-    const killed = site.start([...words, "--accept", id]);
+    const { repeat, id } = await repeatWith(stale);
+    const killed = site.start([...words, "--accept", id, "--accept", repeat]);
     const isArchiving = () => /^Updating[\s\S]*node3: move the old data/m.test(killed.output());
     killed.child.stdout?.on("data", () => isArchiving() && killed.child.kill("SIGKILL"));
     await killed.ended;
