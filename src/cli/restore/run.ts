@@ -70,7 +70,7 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
   if (options.previewOnly !== true) requireConsent(given, options, "restore");
   // The plan may take declared keys from the backups.
   const identity = options.identity && {
-    QUORATE_AGE_IDENTITY_FILE: resolve(locate(given, options).cwd, options.identity),
+    QUORATE_AGE_IDENTITY_FILE: resolve(given.cwd, options.cwd ?? ".", options.identity),
   };
   const context = { ...given, env: { ...(await withPassphrase(locate(given, options), stack)), ...identity } };
   const engine = stackEngine(locate(context, options, stack.name), stack);

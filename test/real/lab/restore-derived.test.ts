@@ -75,7 +75,7 @@ describe("a broken cluster without a project, with etcd under systemd", function
     await wipe(host(0));
     const one = `-n node1=root@node1 --ssh-config ${lab.sshConfig}`;
     expect(await user.expect(3, `quorate restore --snapshot cron.db.gz ${one} --yes`)).to.contain(
-      "on none of these nodes",
+      "would leave out members that are not gone",
     );
     await Promise.all(lab.hosts.map(wipe));
     const [command = ""] = user.restoreCommandsIn(await user.expect(2, `quorate doctor ${nodes}`));
