@@ -180,6 +180,8 @@ describe("a restore that its operator cannot finish", function () {
     await interrupt(/promote /, 1, "SIGKILL");
     await onAll(`rm ${record}`);
     await second.expect(2, `quorate doctor ${nodes}`);
-    await first.expect(0, rollBack());
+    // Only the record showed that the running cluster came from this snapshot.
+    const [accept] = /--accept foreign-source-\w+/.exec(await first.expect(3, rollBack())) ?? [];
+    await first.expect(0, `${rollBack()} ${accept}`);
   });
 });

@@ -55,7 +55,9 @@ describe("a rollback beside a writer", function () {
   });
 
   it("stops if the cluster was repaired by hand while it was suspended", async () => {
-    const running = first.start(rollBack());
+    // The cluster has been restored since the snapshot, and without a project or kube-system nothing links the two.
+    const [accept] = /--accept foreign-source-\w+/.exec(await first.expect(3, rollBack())) ?? [];
+    const running = first.start(`${rollBack()} ${accept}`);
     await signalAt(running, /stop etcd/, 3, "SIGSTOP");
     try {
       const start = "rm -rf /run/systemd/system/etcd.service.d && systemctl daemon-reload && systemctl start etcd";
@@ -72,7 +74,8 @@ describe("a rollback beside a writer", function () {
   it("stops if it was suspended while the second operator repaired the cluster", async () => {
     await second.expect(0, `quorate init site ${nodes}`);
     await second.expect(0, inProject("quorate stack init prod && quorate up --yes"));
-    const running = first.start(rollBack());
+    const [accept] = /--accept repeat-restore-\w+/.exec(await first.expect(3, rollBack())) ?? [];
+    const running = first.start(`${rollBack()} ${accept}`);
     await signalAt(running, /stop etcd/, 2, "SIGSTOP");
     let written: readonly string[];
     try {
