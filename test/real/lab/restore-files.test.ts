@@ -65,7 +65,7 @@ describe("a restore of selected files to three kubespray-style members", functio
     await lab.hosts[0].run("rm /etc/kubernetes/ssl/sa.key");
     await lab.hosts[1].run("rm /etc/kubernetes/ssl/sa.*");
     expectExit(await restore("--path", "node2:/etc/kubernetes/pki/sa.key"), 0);
-    expect(await lab.hosts[1].run("ls /etc/kubernetes/ssl")).to.equal("sa.key\n");
+    expect(await lab.hosts[1].run("ls /etc/kubernetes/ssl")).to.equal("sa.key");
     expect(await exists(0, "/etc/kubernetes/ssl/sa.key")).to.equal(false);
   });
 
