@@ -178,7 +178,7 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
       await expectState("old");
     });
 
-    it("saves the old cluster again if it has accepted writes before a rollback is resumed", async () => {
+    it("saves the old cluster again if it has accepted writes before a killed rollback is run again", async () => {
       await put("old");
       await backUp();
       await put("new");
@@ -187,12 +187,15 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
         "data",
         () => /^Updating[\s\S]*: copy the/m.test(cancelled.output()) && cancelled.child.kill("SIGKILL"),
       );
-      const saved = /is saved in (\S+)/.exec((await cancelled.ended).output)?.[1] ?? expect.fail(cancelled.output());
+      expect((await cancelled.ended).output).to.contain("is saved in");
       expect(await lab.hosts[0]?.run("cat /var/lib/quorate/archive/restore.json")).to.contain('"description":"backup ');
       // The kill may have come after the first members were stopped.
       await Promise.all(lab.hosts.map((member) => member.run("systemctl start etcd")));
       await waitUntil("the old cluster accepts a write", () => put("newer"));
-      expect(expectExit(await restore("--roll-back"), 0)).to.contain("Resuming the restore");
+      // The cluster has served since, so the killed restore has ended, and this one has a way back of its own.
+      const output = expectExit(await restore("--roll-back"), 0);
+      expect(output).not.to.contain("Resuming the restore");
+      const saved = /--roll-back --snapshot (\S+)/.exec(output)?.[1] ?? expect.fail(output);
       await expectState("old");
       expectExit(await restore("--roll-back", "--snapshot", saved), 0);
       await expectState("newer");
