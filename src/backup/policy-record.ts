@@ -59,6 +59,10 @@ export const policyRecordSchema = z.object({
     .array(z.string())
     .optional()
     .describe("etcd's CA files whose key is in no archive. Absent: none, or an older backup."),
+  hashDoubt: z
+    .enum(["uncompared", "disputed"])
+    .optional()
+    .describe("Why no other member confirms the snapshot's data. Absent: one does, there is none, or an older backup."),
   missingNodes: z.array(z.string()).describe("Declared nodes whose files could not all be archived."),
 });
 

@@ -29,6 +29,8 @@ export interface SourceComparison {
     | undefined;
   /** Whose data the snapshot is. */
   readonly identity?: CopyIdentity | undefined;
+  /** True if a member's data shows that the snapshot is from its cluster. Read only for a snapshot that has no other sign of that. */
+  readonly sharesHistory?: boolean | undefined;
   /** Why an encrypted snapshot could not be opened. */
   readonly obstacle?: string | undefined;
   readonly members: Readonly<Record<string, MemberComparison>>;

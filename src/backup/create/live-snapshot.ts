@@ -18,6 +18,7 @@ import { blockedError, hostUnreachableError, inputError, RecoveryError, unsuppor
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { adviseOnDenial, denialMessage } from "../../etcd/login";
 import { answered } from "../../etcd/observation";
+import { hashDoubtOf } from "../../etcd/plan/assess/corruption";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { snapshotObstacle } from "../../etcd/plan/disk-space";
 import { etcdOf } from "../../etcd/planning";
@@ -111,12 +112,15 @@ export async function saveLiveSnapshot(
   const observations = given ?? (await observeSkippingHashes(controlPlane, nodes));
   throwIfAllUnreachable(observations);
   refuseLoggedNodes(findLoggedNodes(observations, consents));
-  const plan = planSnapshot(etcd, observations.map(viewOf), past);
+  const views = observations.map(viewOf);
+  const plan = planSnapshot(etcd, views, past);
   if (plan.kind === "blocked") throw blockedError(plan.message, [], { hint: plan.nextStep, risks: plan.risks });
   const problems: string[] = [];
+  const doubt = ({ node }: { readonly node: string }): number => (hashDoubtOf(views, node) === undefined ? 0 : 1);
+  const sources = plan.sources.toSorted((a, b) => doubt(a) - doubt(b));
   // etcdctl is tried last, because it needs disk space on the node.
   for (const save of [saveThroughApi, saveWithEtcdctl]) {
-    for (const { node } of plan.sources) {
+    for (const { node } of sources) {
       throwIfCancelled(signal);
       const takenAtMs = clock.nowMs();
       const start = (how: string): void => onProgress?.(`${node}: ${how}`);

@@ -13,6 +13,8 @@ import type { Clock } from "../../core/clock";
 import { CommandConsents } from "../../core/consent";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
+import { hashDoubtOf } from "../../etcd/plan/assess/corruption";
+import { viewOf } from "../../etcd/plan/assess/views";
 import type { ObjectStore } from "../object-store";
 import type { Admission } from "../plan/admission";
 import type { ClusterPoint } from "../plan/backup-source";
@@ -179,7 +181,8 @@ async function storeFiles(
   const header = { version: policyRecordVersion, id, takenAt, clusterId, etcdVersion } as const;
   const keyless = findKeylessCas(realEtcdOf(controlPlane), snapshot.observations, archived);
   const cas = keyless.length === 0 ? {} : { keylessEtcdCas: [...keyless] };
-  return { ...header, identity, revision, totalKeys, encryption, recipients, files, missingNodes, ...cas };
+  const doubt = knownFields({ hashDoubt: hashDoubtOf(snapshot.observations.map(viewOf), snapshot.node) });
+  return { ...header, identity, revision, totalKeys, encryption, recipients, files, missingNodes, ...cas, ...doubt };
 }
 
 /** Reads the stored files back, and adds the guide. */

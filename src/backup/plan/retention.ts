@@ -16,6 +16,7 @@ const timeOf = (record: PolicyRecord) => Date.parse(record.takenAt);
  *
  * These backups are kept:
  * - `verified`, any later backup, and all backups of the last hour;
+ * - the newest complete backup whose data another member has confirmed;
  * - the first complete backup of each hour, day and week that the policy covers, or the first one if none is complete. The first one
  *   is chosen because the journal continues from it, and because a later backup never displaces it;
  * - the last backup of each cluster ID within the longest period, because it holds the data that a restore replaced;
@@ -40,6 +41,10 @@ export function expiredBackups(
   const hasPause =
     beforePause !== undefined && recent[0] !== undefined && timeOf(recent[0]) - timeOf(beforePause) > longestMs;
   const kept = new Set([
+    // guard: prune-last-compared-backup
+    oldestFirst.findLast(
+      (record) => isComplete(record) && record.hashDoubt === undefined && timeOf(record) <= timeOf(verified),
+    ),
     // guard: prune-backup-before-pause
     ...(hasPause && longestMs > 0 ? [beforePause] : []),
     // guard: prune-first-backup-of-period

@@ -11,6 +11,7 @@ import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
 import { writeSnapshot } from "../../etcd-data/write-snapshot";
 import { journalEndMs, openPoint } from "../journal/point-in-time";
 import type { PointRequest } from "../journal-point";
+import { hashDoubtFindings } from "../plan/hash-doubt";
 import { type CheckedFile, checkSnapshotFile } from "../snapshot/file";
 import { chooseNamed, sharedStoreWarnings } from "./named-backup";
 import {
@@ -57,6 +58,13 @@ export interface OpenedData {
 
 /** @throws RecoveryError if the source is missing or damaged. It never returns older data instead. */
 export async function openData(request: DataRequest, sources: DataSources): Promise<OpenedData> {
+  const data = await openRequested(request, sources);
+  const backup = data.origin.kind === "backup" ? data.origin.backup : undefined;
+  const doubts = backup?.kind === "policy" ? hashDoubtFindings(backup.record) : [];
+  return { ...data, warnings: [...data.warnings, ...doubts.map(({ cause }) => cause)] };
+}
+
+async function openRequested(request: DataRequest, sources: DataSources): Promise<OpenedData> {
   const { secrets } = sources;
   if (request.kind === "path") {
     const { path } = request;

@@ -26,6 +26,7 @@ import { readStoppedMember, saveMemberSnapshot } from "./member-data";
 /** Keeps what it has read for one run. */
 export class DataComparison {
   private readonly known = new Map<string, MemberComparison>();
+  private readonly histories = new Map<string, boolean>();
 
   /** `etcd` lists the retired members that can be reached, too. */
   constructor(
@@ -73,10 +74,25 @@ export class DataComparison {
       const labeled = source.kind === "snapshot" ? readLabel(source.file)?.identity : undefined;
       const identity = file === undefined ? labeled : identityOfFile(file, etcd, labeled);
       const bytes = file === undefined ? undefined : statSync(file).size;
-      return { snapshot: snapshot && { revision: snapshot.revision, kubeSystem, bytes }, identity, obstacle, members };
+      const isAnonymous = kubeSystem.uid === undefined && (identity?.marks ?? []).length === 0;
+      const relatives = holders.filter(({ node }) => members[node]?.hasSameClusterId !== false);
+      const sharesHistory = snapshot && isAnonymous && (await this.findSharedHistory(relatives, nodes, snapshot));
+      const summary = snapshot && { revision: snapshot.revision, kubeSystem, bytes };
+      return { snapshot: summary, identity, ...(sharesHistory && { sharesHistory }), obstacle, members };
     } finally {
       snapshot?.close();
     }
+  }
+
+  /** Reads each member at most once in a run. */
+  private async findSharedHistory(views: readonly ObservedView[], nodes: NodeAccess, snapshot: Snapshot) {
+    const isFound = () => this.histories.values().some(Boolean);
+    for (const view of views) {
+      if (isFound() || this.histories.has(view.node)) continue;
+      const isShared = await this.read(view, nodes, (keys) => areOneHistory(snapshot, keys));
+      this.histories.set(view.node, isShared === true);
+    }
+    return isFound();
   }
 
   private async compareDamaged(views: readonly ObservedView[], nodes: NodeAccess, snapshot: Snapshot | undefined) {
@@ -121,7 +137,8 @@ export class DataComparison {
     }
   }
 
-  private async readOnce({ node, etcd }: ObservedView, nodes: NodeAccess, snapshot: Snapshot | undefined) {
+  private async readOnce(view: ObservedView, nodes: NodeAccess, snapshot: Snapshot | undefined) {
+    const { node, etcd } = view;
     const state = [
       node,
       clusterHeldBy(etcd),
@@ -130,32 +147,26 @@ export class DataComparison {
     ].join();
     // A member whose API has failed can still be read once it is stopped.
     const attempt = `${state} ${etcd.status.kind}`;
-    const found =
-      this.known.get(state) ??
-      this.known.get(attempt) ??
-      (await this.read(node, etcd.status.kind === "seen", nodes, snapshot));
+    const compare = (keys: KeySpace) => ({ revision: keys.revision, content: snapshot && relationTo(snapshot, keys) });
+    // The planner treats data that was not compared as newer.
+    const found: MemberComparison =
+      this.known.get(state) ?? this.known.get(attempt) ?? (await this.read(view, nodes, compare)) ?? {};
     this.known.set(found.revision === undefined ? attempt : state, found);
     return found;
   }
 
-  private async read(
-    node: string,
-    isRunning: boolean,
-    nodes: NodeAccess,
-    snapshot: Snapshot | undefined,
-  ): Promise<MemberComparison> {
-    const compare = (keys: KeySpace) => ({ revision: keys.revision, content: snapshot && relationTo(snapshot, keys) });
+  /** Returns undefined if the member's data cannot be read. */
+  private async read<T>({ node, etcd }: ObservedView, nodes: NodeAccess, compare: (keys: KeySpace) => T) {
     const directory = scratchDirectory();
     const file = join(directory.path, "member.db");
     let keys: KeySpace | undefined;
     try {
-      if (!isRunning) return await readStoppedMember(nodes, this.etcd, node, directory.path, compare);
-      if (!(await saveMemberSnapshot(nodes, node, file))) return {};
+      if (etcd.status.kind !== "seen") return await readStoppedMember(nodes, this.etcd, node, directory.path, compare);
+      if (!(await saveMemberSnapshot(nodes, node, file))) return undefined;
       keys = openSnapshot(file);
       return compare(keys);
     } catch (error) {
-      // The planner treats data that was not compared as newer.
-      if (isRecoveryError(error) && error.code !== "invariant" && !isDiskFull(error)) return {};
+      if (isRecoveryError(error) && error.code !== "invariant" && !isDiskFull(error)) return undefined;
       throw error;
     } finally {
       keys?.close();
@@ -182,4 +193,19 @@ function relationTo(snapshot: Snapshot, member: KeySpace): DataRelation {
   let count = 0;
   for (const _entry of member.entries()) count += 1;
   return count === shared ? "contained" : "foreign";
+}
+
+/** Checks whether one state follows from the other: they share a write, and the earlier has every key that the later dates before it. */
+function areOneHistory(a: KeySpace, b: KeySpace): boolean {
+  const [earlier, later] = a.revision <= b.revision ? [a, b] : [b, a];
+  let shared = 0;
+  for (const entry of later.entries()) {
+    if (entry.createRevision > earlier.revision) continue;
+    const own = earlier.get(entry.key);
+    if (own?.createRevision !== entry.createRevision) return false;
+    if (entry.modRevision > earlier.revision) continue;
+    if (own.modRevision !== entry.modRevision || !own.value.equals(entry.value)) return false;
+    shared += 1;
+  }
+  return shared > 0;
 }

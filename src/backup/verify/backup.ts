@@ -11,6 +11,7 @@ import { decryptionProblem } from "../../objects/encryption";
 import { typeName } from "../../objects/identify";
 import { type Inventory, takeInventory } from "../../objects/inventory";
 import { keylessCaNotes } from "../create/etcd-ca-keys";
+import { hashDoubtFindings } from "../plan/hash-doubt";
 import { compareSettings, summarize } from "../plan/restore-settings";
 import { requireKeyFor } from "../repository";
 import { type ArchivedFiles, encryptionKeysIn, etcdPrefixIn } from "../repository/file-archive";
@@ -138,7 +139,8 @@ function recordedFindings(backup: NodeBackup): readonly Finding[] {
   const missing = [...new Set([...record.missingNodes, ...unlisted])].map((node) =>
     fault("backup-files-missing", id, `files of ${node} are missing`, { nextStep }),
   );
-  if (backup.kind === "policy") return [...missing, ...keylessCaNotes(backup.record)];
+  if (backup.kind === "policy")
+    return [...missing, ...keylessCaNotes(backup.record), ...hashDoubtFindings(backup.record)];
   return [...missing, ...(backup.record.gaps ?? []).map((gap) => fault("backup-files-missing", id, gap, { nextStep }))];
 }
 

@@ -13,6 +13,7 @@ import { isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { observedViews } from "../../etcd/assessment";
 import { clusterHeldBy, mayRun, revisionHeldBy } from "../../etcd/observation";
+import { hashDoubtOf, hashDoubtTexts } from "../../etcd/plan/assess/corruption";
 import { describeUnused, findArchives, findUnusedData } from "../../etcd/plan/assess/unused-data";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { hasUsableData } from "../../etcd/plan/restore/held-data";
@@ -57,10 +58,13 @@ export async function costOfSnapshot(
     orNote(notes, `Could not read the data on ${node}`, action);
   const { nodes, etcd, directory } = session;
   const views = observedViews(session.views);
-  // The way back must not come from a corrupt member. It takes three hashes to find one.
-  const canCompare = views.filter((view) => view.etcd.status.kind === "seen").length > 2;
+  // The way back must not come from a corrupt member. Two hashes show that there is one, and three which it is.
+  const canCompare = views.filter((view) => view.etcd.status.kind === "seen").length > 1;
   const hashed = canCompare ? await observeAll(session.site.controlPlane, nodes) : undefined;
-  const responder = newestResponder(hashed?.map(viewOf) ?? views);
+  const compared = hashed?.map(viewOf) ?? views;
+  const responder = newestResponder(compared);
+  const doubt = responder && hashDoubtOf(compared, responder);
+  if (doubt) notes.push(`The way back comes from ${responder}, whose data ${hashDoubtTexts[doubt]}.`);
   const currentFile = responder && (await read(responder, () => saveCurrentData(session, responder, hashed)));
   const saved = knownFields({ currentFile });
   const [newest] = views

@@ -11,9 +11,8 @@ import { advice } from "../../core/advice";
 import { requireAccepted } from "../../core/consent/require";
 import type { Risk } from "../../core/consent/risk";
 import { isRecoveryError } from "../../core/errors";
-import { observedViews } from "../../etcd/assessment";
 import { type CopyIdentity, generationsOf, type Identity, ownershipOf } from "../../etcd/identity";
-import { identityOfUnused, ownIdentity } from "../../etcd/plan/assess/own-identity";
+import { ownIdentity } from "../../etcd/plan/assess/own-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { findMembership } from "../../etcd/plan/assess/voters";
 import {
@@ -54,16 +53,14 @@ export async function checkSource(
   const history = site.history();
   const cluster = ownIdentity({ etcd, views, history });
   // The planner checks the data too. But it does not know whose files these are, and `--settings backup` writes them before it runs.
-  const [node = "", path = ""] = options.dataDir?.split(":") ?? [];
-  const data = { ...identity, ...identityOfUnused(observedViews(views), { node, path }) };
   const found = [
-    ...[data, backup?.identity ?? {}].map((copy) => findForeignSource(copy, cluster)),
-    findUnlinkedSource({ identity: data, sha256 }, cluster, views),
+    ...[identity, backup?.identity ?? {}].map((copy) => findForeignSource(copy, cluster)),
+    findUnlinkedSource({ identity, sha256 }, cluster, views),
   ];
   const foreign =
     (options.finish ?? options.goBack) === true
       ? undefined
-      : (found.find((own) => own !== undefined) ?? (await compareWithBackups(session, file, data, cluster)));
+      : (found.find((own) => own !== undefined) ?? (await compareWithBackups(session, file, identity, cluster)));
   // guard: restore-other-clusters-directory
   if (foreign !== undefined)
     ask([foreign.risk], foreign.message, [], "check the stack and the source; to restore this data anyway");

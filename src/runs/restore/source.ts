@@ -18,6 +18,7 @@ import { inputError, unsupportedError } from "../../core/errors";
 import { observedViews } from "../../etcd/assessment";
 import type { CopyIdentity } from "../../etcd/identity";
 import { heldClusters } from "../../etcd/plan/assess/cluster-identity";
+import { identityOfUnused } from "../../etcd/plan/assess/own-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
@@ -97,14 +98,17 @@ export async function openSource(
       peerUrls: leftOutOfSource(session, opened.file).flatMap(({ peerUrls }) => peerUrls),
     });
     const consents = sessionConsents(session, observations);
-    const data = { ...opened, identity: identityOfFile(opened.file, etcd, opened.identity) };
+    const views = observedViews(observations.map(viewOf));
+    const [holder = "", directory = ""] = options.dataDir?.split(":") ?? [];
+    const known = { ...opened.identity, ...identityOfUnused(views, { node: holder, path: directory }) };
+    const data = { ...opened, identity: identityOfFile(opened.file, etcd, known) };
     await checkSource(session, data, observations);
     if (options.files === "none")
       listRequest(consents, "unchecked-files", data, "restore without checking the CA and the keys");
     const final = options.disableEtcdAuth === true ? withoutAuthentication(session, data, consents) : data;
     // The planner gets only the file. One that the operator has named keeps its own label.
     const wayBack = options.goBack === true && {
-      replacedBy: [...heldClusters(observedViews(observations.map(viewOf)))],
+      replacedBy: [...heldClusters(views)],
     };
     if (dirname(final.file) === session.directory)
       writeLabel(final.file, { identity: { ...data.identity, ...wayBack } });

@@ -42,6 +42,15 @@ describe("expiredBackups", () => {
     expect(records).to.have.length(before.length + 59);
   });
 
+  it("keeps the last backup that another member has confirmed, however old [guard: prune-last-compared-backup]", () => {
+    let records = hourly(3);
+    const confirmed = records.at(-1);
+    for (let day = 1; day < 60; day++)
+      records = afterTaking(records, recordAt(startMs + day * dayMs, { hashDoubt: "uncompared" }));
+    expect(records.filter(({ hashDoubt }) => hashDoubt === undefined)).to.deep.equal([confirmed]);
+    expect(afterTaking(records, recordAt(startMs + 60 * dayMs))).to.not.include(confirmed);
+  });
+
   it("prefers a complete backup to an earlier incomplete one", () => {
     const records = [recordAt(startMs, { missingNodes: ["cp-1"] }), recordAt(startMs + 60_000)];
     expect(afterTaking(records, recordAt(startMs + 5 * hourMs)))

@@ -3,7 +3,9 @@
 import { copyFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { expect } from "chai";
 import { DataComparison } from "../../../src/backup/restore/compare-data";
+import { writeLabel } from "../../../src/backup/snapshot/label";
 import { directoryStore } from "../../../src/backup/stores/directory";
+import { kindOfId } from "../../../src/core/consent/ids";
 import { observedViews } from "../../../src/etcd/assessment";
 import { clusterIdOf } from "../../../src/etcd/cluster-id";
 import { planEtcd } from "../../../src/etcd/plan/plan";
@@ -36,9 +38,13 @@ describe("a restore over a member's data", () => {
   const member = recordedMember();
   const names = nodeNames(3);
   const clusterId = clusterIdOf([id(1)]);
+  const createdAtSeconds = 50;
   const later = member.revision + 100;
   const serving = (cluster = clusterId, revision = member.revision) =>
-    healthyViews(membership(names, { clusterId: cluster, revision }), names);
+    names.reduce(
+      (views, node) => change(views, node, data({ createdAtSeconds })),
+      healthyViews(membership(names, { clusterId: cluster, revision }), names),
+    );
   const allStopped = (cluster = clusterId, revision = member.revision) =>
     names.reduce(
       (views, node) => change(views, node, stopped, data({ offline: { revision, totalKeys: 9 } })),
@@ -56,11 +62,20 @@ describe("a restore over a member's data", () => {
 
   async function plan(
     views,
-    { entries = member.entries, nodes = disk, history = noHistory, accept = [], more = {}, ...declared } = {},
+    {
+      entries = member.entries,
+      nodes = disk,
+      history = noHistory,
+      accept = [],
+      more = {},
+      isPlain = false,
+      ...declared
+    } = {},
   ) {
     const file = pathOf("s.db");
     const otherBuckets = () => new Map([["members", [pair(id(1), '{"peerURLs":[]}')]]]);
     const { sha256 } = writeSnapshot(file, keySpaceOf([...entries, keyValue("/later", "x", later)]), { otherBuckets });
+    writeLabel(file, { identity: isPlain ? {} : { clusterId, marks: [createdAtSeconds] } });
     const source = { kind: "snapshot", file, sha256, revision: later, ...more };
     const etcd = declare(3, "systemd", { restore: { name: "night", source, otherCluster: true }, ...declared });
     const sourceComparison = await new DataComparison(etcd, source).compare(observedViews(views), nodes);
@@ -86,6 +101,16 @@ describe("a restore over a member's data", () => {
 
   it("needs no consent if the snapshot has all of that data", async () => {
     expect(await plan(onlyFirst())).to.deep.include({ replaces: true, by: [] });
+  });
+
+  it("takes a plain snapshot as the cluster's own only if it shares a member's history", async () => {
+    const rollBack = { isPlain: true, more: { replacesClusters: [clusterId] } };
+    const kinds = async (given) => (await plan(onlyFirst(), given)).ids.map(kindOfId);
+    const ofTwin = member.entries.map((entry: KeyValue) => ({ ...entry, value: Buffer.from("other") }));
+    expect(await kinds({ isPlain: true })).to.deep.equal([]);
+    expect(await kinds(rollBack)).to.deep.equal([]);
+    expect(await kinds({ ...rollBack, entries: ofTwin })).to.deep.equal(["foreign-source"]);
+    expect(await kinds({ ...rollBack, nodes: {} })).to.deep.equal(["foreign-source"]);
   });
 
   it("needs consent for another cluster with the same IDs and a higher revision [guard: restore-over-other-history]", async () => {

@@ -5,6 +5,7 @@ import { newestResponder } from "../../../src/control-plane/plan/restore/request
 import type { EtcdBackup, EtcdHistory, EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdDeclaration } from "../../../src/etcd/declaration";
 import type { CopyIdentity } from "../../../src/etcd/identity";
+import { hashDoubtOf } from "../../../src/etcd/plan/assess/corruption";
 import { generationsToRecord, withOwnCopies } from "../../../src/etcd/plan/assess/own-identity";
 import { assess, planEtcd } from "../../../src/etcd/plan/plan";
 import { restoreSources } from "../../../src/etcd/plan/restore/sources";
@@ -153,6 +154,17 @@ describe("a source that nothing links to the cluster", () => {
     expect(risksWith({ ...twin, replacedBy: [id(77)] }, restored)).to.deep.equal([]);
     expect(risksWith(own, afterRestore)).to.deep.equal([]);
   });
+
+  it("needs consent on empty nodes if it has nothing but the cluster's ID [guard: restore-unconfirmed-source]", () => {
+    const restore = { name: "night", source: { kind: "snapshot", file: "/s/cron.db", sha256, revision: 5000 } };
+    const risksWith = (identity: CopyIdentity, more = {}) =>
+      planEtcd(inputOf(lost, { sourceComparison: { identity, members: {}, ...more } }, { restore })).blockers.flatMap(
+        ({ risks = [] }) => risks.map(({ kind }) => kind),
+      );
+    expect(risksWith({ memberIds })).to.deep.equal(["foreign-source"]);
+    expect(risksWith({ memberIds }, { sharesHistory: true })).to.deep.equal([]);
+    expect(risksWith(own)).to.deep.equal([]);
+  });
 });
 
 describe("a rollback of a cluster with a corrupt member", () => {
@@ -165,5 +177,21 @@ describe("a rollback of a cluster with a corrupt member", () => {
     const first = steps.find(({ kind }) => kind === "etcdQuarantineData" || kind === "etcdStopMember");
     expect(first).to.include({ kind: "etcdQuarantineData", node: "cp-0" });
     expect([healthy, views].map(newestResponder)).to.deep.equal(["cp-0", "cp-1"]);
+  });
+});
+
+describe("hashDoubtOf", () => {
+  const hashOf = (hash: string, revision = cluster.revision) =>
+    fields({ hash: { kind: "seen", value: { hash, revision, compactRevision: 900 } } });
+  const unread = fields({ hash: { kind: "not-requested" } });
+  const doubts = (views) => ["cp-0", "cp-1", "cp-2"].map((node) => hashDoubtOf(views, node));
+
+  it("trusts a member only if a peer has the same hash", () => {
+    expect(doubts(healthy)).to.deep.equal([undefined, undefined, undefined]);
+    expect(doubts(change(healthy, "cp-0", unread))).to.deep.equal(["uncompared", undefined, undefined]);
+    expect(doubts(change(healthy, "cp-0", hashOf("1", 7)))).to.deep.equal(["uncompared", undefined, undefined]);
+    expect(doubts(change(healthy, "cp-0", hashOf("1")))).to.deep.equal(["disputed", undefined, undefined]);
+    const two = change(change(healthy, "cp-0", hashOf("1")), "cp-2", unread);
+    expect(doubts(two)).to.deep.equal(["disputed", "disputed", "uncompared"]);
   });
 });

@@ -3,6 +3,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
+import { kindOfId } from "../../../src/core/consent/ids";
 import { CountingWriter } from "./counting-writer";
 import { systemdProject } from "./etcd-project";
 import { kubesprayClient } from "./etcd-sampler";
@@ -82,7 +83,8 @@ describe("a restore that would discard data", function () {
     const stopped = await user.expect(3, restoreFile());
     for (const output of [running, stopped]) expect(output).to.match(/has\s+another\s+history/);
     // Only a running member shows its raft index, so a stop by hand changes the ID.
-    for (const output of [running, stopped]) expect(idsIn(output).join()).to.match(/^discard-data-\w+$/);
+    expect(idsIn(running).join()).to.match(/^discard-data-\w+$/);
+    expect(idsIn(stopped).map(kindOfId).sort()).to.deep.equal(["discard-data", "foreign-source"]);
   });
 
   it("asks only about the machine that is gone if the snapshot has the survivor's writes", async () => {

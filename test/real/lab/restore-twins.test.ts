@@ -99,14 +99,19 @@ for (const isKubernetes of [true, false])
       for (const host of lab.hosts) await host.run("test ! -e /var/lib/etcd/member");
     });
 
+    it("asks about a plain snapshot on the empty nodes, because nothing shows whose it is", async () => {
+      const command = `quorate restore --snapshot ${site.user.at("production.db")} --preview-only`;
+      const [accept] = /--accept foreign-source-\w+/.exec(await site.run("production", 3, command)) ?? [];
+      await site.run("production", 0, `${command} ${accept}`);
+    });
+
     it("restores production's own data with no question, also after restores have changed its ID", async () => {
       await site.run("production", 0, `quorate restore ${keyOf("production")} --yes`);
       await writer?.expectHeld(lab.etcdctl, lab.hosts);
       await site.loseData(1, 2);
       await site.run("production", 0, "quorate restore --survivor node1 --yes");
       await site.loseData(0, 1, 2);
-      for (const source of ["", `--snapshot ${site.user.at("production.db")}`])
-        await site.run("production", 0, `quorate restore ${source} ${keyOf("production")} --preview-only`);
+      await site.run("production", 0, `quorate restore ${keyOf("production")} --preview-only`);
       const own = site.copies().find((file) => file !== ofStaging);
       await Promise.all(lab.hosts.map((host) => host.run("rm -rf /var/lib/etcd-snapshots")));
       expect(await site.run("production", 3, "quorate preview"))

@@ -3,6 +3,7 @@
 import { keylessCaNotes } from "../../../backup/create/etcd-ca-keys";
 import { realEtcdOf } from "../../../backup/create/live-snapshot";
 import { type CreatedBackup, createBackup, pruneFirst } from "../../../backup/create/policy-backup";
+import { hashDoubtFindings } from "../../../backup/plan/hash-doubt";
 import { isComplete } from "../../../backup/policy-record";
 import { openStore } from "../../../backup/repository/open-store";
 import { advice, quorate } from "../../../core/advice";
@@ -94,7 +95,7 @@ async function attempt(
   const findings = [...findingsOf(created), ...unusedIdNotes(accept, { blockers: [], accepted })];
   const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
   const verdict = isComplete(record)
-    ? `Backup ${record.id} is stored and verified.`
+    ? `Backup ${record.id} is ${record.hashDoubt === undefined ? "stored and verified" : "stored, but no other member confirms its data"}.`
     : `Backup ${record.id} is stored, but it is incomplete. No old backup was removed.`;
   const seconds = (Date.now() - startedMs) / 1000;
   const details = { store: store.location, backup: record, isComplete: isComplete(record), pruned };
@@ -163,7 +164,7 @@ function findingsOf({ record, nodeFailures, unowned, pruneFailure }: CreatedBack
       );
     }
   }
-  findings.push(...keylessCaNotes(record));
+  findings.push(...keylessCaNotes(record), ...hashDoubtFindings(record));
   if (unowned.length > 0) {
     const cause = `retention skips ${countText(unowned.length, "backup")} that may be from another cluster; the newest is ${unowned[0]}`;
     const nextStep =

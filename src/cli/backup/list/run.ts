@@ -1,6 +1,7 @@
 // Implements `quorate backup list`: shows the backups of both formats, and which times the journal can restore.
 
 import { type JournalReach, journalReach, reachOf } from "../../../backup/journal/reach";
+import { hashDoubtFindings } from "../../../backup/plan/hash-doubt";
 import { isComplete, type PolicyRecord } from "../../../backup/policy-record";
 import { filesNotListed, type PolicyBackups } from "../../../backup/repository";
 import { type FoundBackups, findBackups } from "../../../backup/repository/node-backups";
@@ -113,6 +114,7 @@ function backupFindings(
   const [newest] = backups;
   if (newest === undefined && !isStackOnly)
     findings.push(fault("backup-missing", "store", "there is no backup", { nextStep }));
+  if (newest !== undefined) findings.push(...hashDoubtFindings(newest));
   if (newest?.status === "incomplete") {
     const cause = `the newest backup is incomplete: ${newest.problems.join("; ")}`;
     findings.push(

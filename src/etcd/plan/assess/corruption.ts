@@ -1,6 +1,12 @@
 // Finds members whose data differs from the majority's. Hashes are only comparable at the same revision and compact revision.
 
-import { type EtcdNodeView, type EtcdQuorum, type HashComparison, observedViews } from "../../assessment";
+import {
+  type EtcdNodeView,
+  type EtcdQuorum,
+  type HashComparison,
+  type ObservedView,
+  observedViews,
+} from "../../assessment";
 import { isSameId } from "../../member-id";
 import { answered } from "../../observation";
 
@@ -38,6 +44,30 @@ export function outvotedNodes(views: readonly EtcdNodeView[]): readonly string[]
   const clusters = Map.groupBy(observedViews(views), ({ etcd }) => answered(etcd.status)?.clusterId);
   return [...clusters.values()].flatMap((own) => compareHashes(own, { nodes: own.map(({ node }) => node) }).corrupt);
 }
+
+/** How a member's data compares with its peers', if nothing shows that it is the same. */
+export type HashDoubt = "uncompared" | "disputed";
+
+/** Returns undefined if most members that reported a hash at some revision, and at least two, have this member's hash. */
+export function hashDoubtOf(views: readonly EtcdNodeView[], node: string): HashDoubt | undefined {
+  const statusOf = ({ etcd }: ObservedView) => answered(etcd.status);
+  const observed = observedViews(views);
+  const own = observed.find((view) => view.node === node);
+  const nodes = observed
+    .filter((view) => own && statusOf(view)?.clusterId === statusOf(own)?.clusterId)
+    .map((view) => view.node);
+  const judged = groupHashes([false, true].flatMap((isEarlier) => knownHashes(views, { nodes }, isEarlier)))
+    .filter((group) => group.length > 1 && group.some((entry) => entry.node === node))
+    .map(judgeGroup);
+  if (judged.some(({ agreeing }) => !agreeing.some((entry) => entry.node === node))) return "disputed";
+  const voters = own && answered(own.etcd.members)?.filter(({ isLearner }) => !isLearner);
+  return judged.length > 0 || voters?.length === 1 ? undefined : "uncompared";
+}
+
+export const hashDoubtTexts: Readonly<Record<HashDoubt, string>> = {
+  uncompared: "could not be compared with another member's data",
+  disputed: "differs from another member's data, and no majority confirms it",
+};
 
 function knownHashes(views: readonly EtcdNodeView[], quorum: Pick<EtcdQuorum, "nodes">, isEarlier: boolean) {
   return observedViews(views).flatMap(({ node, etcd }) => {

@@ -24,24 +24,54 @@ export function findForeignSource(source: CopyIdentity, cluster: Identity): Fore
   return isForeign ? foreignSource(source, cluster, ownership.evidence) : undefined;
 }
 
-/**
- * Finds a source with a cluster ID that the cluster is not known to have had, and no kube-system to compare. It may be from before a
- * restore, or from a twin. The source of the nodes' last restore has passed this check.
- */
-// guard: restore-unlinked-source
-export function findUnlinkedSource(
-  { identity, sha256 }: { readonly identity: CopyIdentity; readonly sha256: string },
-  cluster: Identity,
-  views: readonly EtcdNodeView[],
-): ForeignSource | undefined {
-  const hasOtherId = cluster.generations.length > 0 && generationsOf(identity, cluster)?.length === 0;
+interface Snapshot {
+  readonly identity: CopyIdentity;
+  readonly sha256: string;
+}
+
+/** The source of the nodes' last restore has been checked before. */
+function isInDoubt({ identity, sha256 }: Snapshot, cluster: Identity, views: readonly EtcdNodeView[]): boolean {
   const wasRestored = observedViews(views).some(
     ({ lastRestore }) => lastRestore?.source.kind === "snapshot" && lastRestore.source.sha256 === sha256,
   );
-  const isUnknown = ownershipOf(identity, cluster).kind === "unknown";
-  if (!hasOtherId || !isUnknown || wasRestored || isWayBack(identity, cluster)) return undefined;
+  const isUnknown = cluster.generations.length > 0 && ownershipOf(identity, cluster).kind === "unknown";
+  return isUnknown && !wasRestored && !isWayBack(identity, cluster);
+}
+
+/**
+ * Finds a source with a cluster ID that the cluster is not known to have had, and no kube-system to compare. It may be from before a
+ * restore, or from a twin.
+ */
+// guard: restore-unlinked-source
+export function findUnlinkedSource(
+  source: Snapshot,
+  cluster: Identity,
+  views: readonly EtcdNodeView[],
+): ForeignSource | undefined {
+  if (generationsOf(source.identity, cluster)?.length !== 0 || !isInDoubt(source, cluster, views)) return undefined;
   const message = "the data may be from another cluster: it has another cluster ID, and no kube-system links the two";
-  return { ...foreignSource(identity, cluster, ""), message };
+  return { ...foreignSource(source.identity, cluster, ""), message };
+}
+
+/**
+ * Finds a source that has nothing but the cluster's ID, such as a file from `etcdctl snapshot save` of an etcd without Kubernetes.
+ * Kubernetes' data is also checked against the nodes' CA.
+ */
+// guard: restore-unconfirmed-source
+export function findUnconfirmedSource(
+  source: Snapshot,
+  cluster: Identity,
+  { views, history }: Pick<EtcdPlanInput, "views" | "history">,
+): ForeignSource | undefined {
+  const { clusterId, memberIds, kubeSystem } = source.identity;
+  const isRead = (clusterId ?? memberIds) !== undefined;
+  const isKubernetes = kubeSystem?.uid !== undefined && cluster.hasNoUid !== true;
+  const isConfirmed =
+    history.sourceComparison?.sharesHistory === true || history.backups.some(({ sha256 }) => sha256 === source.sha256);
+  if (!isRead || isKubernetes || isConfirmed || !isInDoubt(source, cluster, views)) return undefined;
+  const message =
+    "the data may be from another cluster: any cluster with the same peer URLs has its cluster ID, and no member's data confirms it";
+  return { ...foreignSource(source.identity, cluster, ""), message };
 }
 
 export function foreignSource(source: CopyIdentity, cluster: Identity, evidence: string): ForeignSource {

@@ -15,7 +15,7 @@ import { ownIdentity } from "../assess/own-identity";
 import { restoreOf } from "../assess/unused-data";
 import { blocker } from "../plan-part";
 import { type Discard, findDiscards, restoreConsents } from "./discarded-data";
-import { findForeignSource, findForeignSurvivor, findUnlinkedSource } from "./foreign-source";
+import { findForeignSource, findForeignSurvivor, findUnconfirmedSource, findUnlinkedSource } from "./foreign-source";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./goal";
 import { describeSource } from "./held-data";
 import { adviseStored } from "./newest-stored";
@@ -56,7 +56,11 @@ function openingBlocker(planning: Planning, goal: RestoreGoal, consents: Consent
   const checkSnapshot = (sha256: string) => {
     const identity = sourceComparison?.identity ?? storedWith(input.history, sha256)?.identity ?? {};
     const cluster = ownIdentity(input);
-    return findForeignSource(identity, cluster) ?? findUnlinkedSource({ identity, sha256 }, cluster, input.views);
+    return (
+      findForeignSource(identity, cluster) ??
+      findUnlinkedSource({ identity, sha256 }, cluster, input.views) ??
+      findUnconfirmedSource({ identity, sha256 }, cluster, input)
+    );
   };
   const foreign = source.kind === "survivor" ? findForeignSurvivor(input, source.node) : checkSnapshot(source.sha256);
   if (foreign === undefined) return undefined;
