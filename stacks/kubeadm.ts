@@ -2,7 +2,7 @@
 
 import * as path from "node:path";
 import { z } from "zod";
-import { allowRollbackSchema, repairsOnlySchema, revertWorkingChangesSchema } from "../src/nodes/live-change";
+import { repairsOnlySchema, revertWorkingChangesSchema } from "../src/nodes/live-change";
 import { isControlPlaneRole, roleSchema, servicesOfRole } from "../src/nodes/role";
 import { ControlPlane, type ControlPlaneNodeArgs, type NodeValues } from "../src/resources";
 import { loadBalancersOf, readNodeFiles, warnOfPlainCredentials } from "./files";
@@ -89,7 +89,6 @@ export const kubeadmConfig = z.strictObject({
     .optional()
     .describe("Seconds to wait for a new container before restarting the kubelet. Default: 90."),
   certificates: certificatesConfig.optional(),
-  allowRollback: allowRollbackSchema,
   repairsOnly: repairsOnlySchema,
   revertWorkingChanges: revertWorkingChangesSchema,
   ...controlPlaneConfig,
@@ -137,8 +136,7 @@ export function declareKubeadm(stacks = __dirname): void {
   }
   if (mistakes.length > 0) throw configError(mistakes);
   warnOfPlainCredentials(exposed);
-  const allowRollback = controlPlane.allowRollback?.map(withoutUndefined);
-  new ControlPlane("control-plane", { ...withoutUndefined({ ...controlPlane, allowRollback }), nodes: nodeArgs });
+  new ControlPlane("control-plane", { ...withoutUndefined(controlPlane), nodes: nodeArgs });
 }
 
 function servicesOf(services: z.infer<typeof kubeadmConfig>["services"]) {

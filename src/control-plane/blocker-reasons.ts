@@ -68,7 +68,7 @@ export const controlPlaneReasons = {
     meaning:
       "Quorate does not apply a new setting to a running pod. The setting has failed on another node, and has not worked on any node yet.",
     cause: "The declared manifest has a mistake, or the other node has a local problem, such as a missing image.",
-    act: "Correct the declared manifest. If it is already correct, fix the other node, or select the nodes to change with `--node`.",
+    act: "Correct the declared manifest. If it is already correct, fix the other node, or accept the risk by its ID.",
   },
   "manifest-unverified": {
     meaning:

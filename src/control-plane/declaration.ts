@@ -8,7 +8,7 @@ import { defaultProbeTimeoutSeconds, probeTimeoutSchema } from "../core/probe-ti
 import { isValidPath } from "../core/property-path";
 import { etcdDeclarationSchema } from "../etcd/declaration";
 import { type AccessDeclaration, nodeSchema } from "../nodes/declaration";
-import { allowRollbackSchema, repairsOnlySchema, revertWorkingChangesSchema } from "../nodes/live-change";
+import { repairsOnlySchema, revertWorkingChangesSchema } from "../nodes/live-change";
 import { absolutePath, objectName } from "../nodes/names";
 import { backupPolicySchema } from "./backup-policy";
 import { findPathMistake } from "./file-declarations";
@@ -47,7 +47,6 @@ export const controlPlaneSchema = z
     repairsOnly: repairsOnlySchema,
     revertWorkingChanges: revertWorkingChangesSchema,
     accept: acceptSchema,
-    allowRollback: allowRollbackSchema,
     ignoreChanges: z
       .array(z.string().refine(isValidPath, 'must be a property path, such as nodes["cp-2"].services'))
       .optional()

@@ -26,9 +26,3 @@ export function newestOf<T extends { readonly version: Version }>(items: readonl
 export function minorText([major, minor]: Version): string {
   return `${major}.${minor}`;
 }
-
-/** Checks whether two texts name one version, as v1.34.3 and 1.34.3 do. */
-export function isSameVersion(left: string, right: string): boolean {
-  const [a, b] = [parseVersion(left), parseVersion(right)];
-  return a !== undefined && b !== undefined && compareVersions(a, b) === 0;
-}

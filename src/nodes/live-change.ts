@@ -1,9 +1,7 @@
-// Types for static pod settings and files that are unsafe to revert. Also defines the operator's consent to revert such a setting anyway, and
-// the values that were last applied.
+// Types for static pod settings and files that are unsafe to revert. Also defines the values that were last applied.
 
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { absolutePath, objectName } from "./names";
 
 /** A setting that exists on a node but not in the declaration. `up` does not revert it. */
 export interface LiveChange {
@@ -23,33 +21,6 @@ export interface LiveChange {
 
 export const imageSetting = "image";
 
-const podSetting = /^(v?[0-9]+\.[0-9]+\S*|--[a-z][a-z-]*(=.*)?)$/;
-
-const rollbackSchema = z
-  .strictObject({
-    pod: objectName.optional().describe("The static pod. Required unless `file` is set."),
-    file: absolutePath.optional().describe("The file on the nodes. Required unless `pod` is set."),
-    from: z
-      .string()
-      .min(1)
-      .describe(
-        "The live value to revert: an image tag such as v1.34.3, or --flag=value. For a file, the value that an earlier release printed; use `accept` instead.",
-      ),
-  })
-  .refine(({ pod, file }) => (pod === undefined) !== (file === undefined), "must have either pod or file")
-  .refine(({ pod, from }) => pod === undefined || podSetting.test(from), {
-    path: ["from"],
-    message: "must be an image tag such as v1.34.3, or --flag=value",
-  })
-  .meta({ id: "Rollback", description: "Consent to revert one live setting of a static pod, or one file." });
-
-export const allowRollbackSchema = z
-  .array(rollbackSchema)
-  .optional()
-  .describe(
-    "Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none.",
-  );
-
 export const repairsOnlySchema = z
   .boolean()
   .optional()
@@ -62,9 +33,7 @@ export const revertWorkingChangesSchema = z
     "Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false.",
   );
 
-export type Rollback = Readonly<z.infer<typeof rollbackSchema>>;
-
-/** Returns the `from` for a file that may hold a credential. It is printed and committed, so it names the time of the last change. */
+/** Returns the `from` for a file that may hold a credential. The risk's ID is printed, so it names the time of the last change. */
 export function consentByTime(changedAtSeconds = 0): string {
   return `changed:${Math.floor(changedAtSeconds)}`;
 }

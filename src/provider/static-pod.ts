@@ -24,7 +24,6 @@ export const staticPodSchema = z
       "The Pod. Its name is used as the manifest's file name. A Pod that runs etcd is not allowed.",
     ),
     accept: controlPlaneSchema.shape.accept,
-    allowRollback: controlPlaneSchema.shape.allowRollback,
     revertWorkingChanges: controlPlaneSchema.shape.revertWorkingChanges,
     ignoreChanges: controlPlaneSchema.shape.ignoreChanges,
     manifestOwner: nodeSchema.shape.manifestOwner,

@@ -17,7 +17,6 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "repairsOnly",
   "revertWorkingChanges",
   "accept",
-  "allowRollback",
   "ignoreChanges",
   "rehearse",
   "certificates",
@@ -63,8 +62,6 @@ export interface ControlPlaneArgs {
   readonly revertWorkingChanges?: pulumi.Input<boolean>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
-  readonly allowRollback?: pulumi.Input<readonly pulumi.Input<RollbackArgs>[]>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
   readonly ignoreChanges?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Rehearse the plan in the simulator before running it. The rehearsal copies the observed nodes, interrupts the plan after each effect and injects one more fault. If a scenario fails, nothing is changed. If the simulator cannot reproduce the nodes, etcd is not changed. Default: false. */
@@ -99,8 +96,6 @@ export interface ControlPlaneOutputs {
   readonly revertWorkingChanges: pulumi.Output<boolean | undefined>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept: pulumi.Output<readonly string[] | undefined>;
-  /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. An entry with `file` has no `pod`. */
-  readonly allowRollback: pulumi.Output<readonly (pulumi.Unwrap<RollbackArgs> & { readonly pod: string })[] | undefined>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
   readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** Rehearse the plan in the simulator before running it. The rehearsal copies the observed nodes, interrupts the plan after each effect and injects one more fault. If a scenario fails, nothing is changed. If the simulator cannot reproduce the nodes, etcd is not changed. Default: false. */
@@ -155,7 +150,6 @@ export class StaticPod extends resourceClass<StaticPodArgs, StaticPodOutputs>("S
   "access",
   "pod",
   "accept",
-  "allowRollback",
   "revertWorkingChanges",
   "ignoreChanges",
   "manifestOwner",
@@ -177,8 +171,6 @@ export interface StaticPodArgs {
   readonly pod: pulumi.Input<Pod>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
-  readonly allowRollback?: pulumi.Input<readonly pulumi.Input<RollbackArgs>[]>;
   /** Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false. */
   readonly revertWorkingChanges?: pulumi.Input<boolean>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
@@ -203,8 +195,6 @@ export interface StaticPodOutputs {
   readonly pod: pulumi.Output<pulumi.Unwrap<Pod>>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept: pulumi.Output<readonly string[] | undefined>;
-  /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. An entry with `file` has no `pod`. */
-  readonly allowRollback: pulumi.Output<readonly (pulumi.Unwrap<RollbackArgs> & { readonly pod: string })[] | undefined>;
   /** Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false. */
   readonly revertWorkingChanges: pulumi.Output<boolean | undefined>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
@@ -846,16 +836,6 @@ export interface SharedFileArgs {
   readonly pods?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The version of each service or pod when the file was captured. Default: as of the last `up`. */
   readonly versions?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
-}
-
-/** Consent to revert one live setting of a static pod, or one file. */
-export interface RollbackArgs {
-  /** The static pod. Required unless `file` is set. */
-  readonly pod?: pulumi.Input<string>;
-  /** The file on the nodes. Required unless `pod` is set. */
-  readonly file?: pulumi.Input<string>;
-  /** The live value to revert: an image tag such as v1.34.3, or --flag=value. For a file, the value that an earlier release printed; use `accept` instead. */
-  readonly from: pulumi.Input<string>;
 }
 
 /** Settings for keeping certificates and kubeconfigs valid. */

@@ -30,6 +30,7 @@ export const removals: readonly { readonly facts: RegExp; readonly step: string 
     step: "#replace-a-backup-stack",
   },
   { facts: /^command restore-pki\b/, step: "#replace-restore-pki" },
+  { facts: /\ballowRollback\b|^export RollbackArgs$/, step: "#replace-the-older-consents" },
   { facts: /^observation \.host\.value\.move\.isFormerAnswering\b/, step: "isFormerAnswering" },
 ];
 

@@ -12,6 +12,7 @@ import {
   simulatedNodes,
   type WorldHolder,
 } from "../../src/simulator";
+import { printedIds } from "../printed-ids";
 import { kubeadmDeclaration, kubeadmWorld } from "../simulator/worlds";
 import { initFailureOf, openProvider } from "./provider-client";
 
@@ -72,8 +73,8 @@ for (const [type, declared] of [
       const refused = await provider.create(type, inputs, false).then(() => undefined, initFailureOf);
       expect(objectAt(refused?.properties, "lastApplied", "cp-0")).not.to.have.property("kube-apiserver");
       expect(refused?.reasons.join()).to.contain("quorate capture --update");
-      const allowRollback = Object.keys(pods).map((pod) => ({ pod, from: "v1.33.4" }));
-      const { properties } = await provider.create(type, { ...inputs, allowRollback }, false);
+      const accept = printedIds(refused?.reasons.join() ?? "");
+      const { properties } = await provider.create(type, { ...inputs, accept }, false);
       expect(properties.lastApplied).to.deep.equal(recorded.lastApplied);
     });
   });

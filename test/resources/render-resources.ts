@@ -16,10 +16,6 @@ import {
  */
 const releasedOutputs: Readonly<Record<string, { readonly type: string; readonly note: string }>> = {
   zones: { type: "readonly string[]", note: "The output is unset if the input is." },
-  allowRollback: {
-    type: "readonly (pulumi.Unwrap<RollbackArgs> & { readonly pod: string })[] | undefined",
-    note: "An entry with `file` has no `pod`.",
-  },
 };
 
 /** The fields that only a preview sets, but that the first release had in its types. */

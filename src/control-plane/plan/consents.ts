@@ -24,7 +24,6 @@ export function consentsOf(input: ScopeInput, ofRun: GivenConsents = {}): Consen
   const { controlPlane } = input;
   return new Consents(scopeOf(input), {
     accept: controlPlane.accept,
-    allowRollback: controlPlane.allowRollback,
     repairSeveral: controlPlane.repairSeveral,
     replaceMemberIds: controlPlane.etcd?.replaceMemberIds?.map(parseHexId),
     ...ofRun,

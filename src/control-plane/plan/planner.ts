@@ -10,7 +10,6 @@ import { isEtcdStep } from "../../etcd/steps";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { isTakeBack } from "../step";
 import { withWaitsInScope } from "./causes/known-causes";
 import { compare, guardChanges } from "./changes/guard";
 import { ClusterMemory } from "./cluster-memory";
@@ -86,7 +85,6 @@ const narrowLaterSteps: Pass = ({ laterSteps, ...plan }, facts) =>
 export class Planner {
   readonly memory: ClusterMemory;
   private lastEtcdInput: EtcdPlanInput | undefined;
-  private hasTakenBack = false;
   private lasting: Consents["lasting"] | undefined;
   private observed: readonly NodeObservation[] = [];
   private progress = atStart;
@@ -144,7 +142,6 @@ export class Planner {
       ),
     ];
     const plan = passes.reduce((draft, pass) => pass(draft, facts), emptyPlan);
-    this.hasTakenBack ||= plan.steps.some(isTakeBack);
     return hasOnlyLaterSteps(plan) ? this.plan(observed, { ...progress, hasEndedRepairs: true }) : plan;
   }
 
@@ -165,10 +162,10 @@ export class Planner {
   }
 
   private newConsents(): Consents {
-    const { controlPlane, onlyNodes, request } = this.options;
+    const { controlPlane, request } = this.options;
     const restore = { isCommand: request !== undefined };
     const input = { controlPlane, observations: this.observed, history: this.memory.recorded };
-    return consentsOf(input, { restore, lasting: this.lasting, hasTakenBack: this.hasTakenBack, onlyNodes });
+    return consentsOf(input, { restore, lasting: this.lasting });
   }
 
   private proposeRepairs(observed: readonly NodeObservation[]): Pass {

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import type { DiscardDetails, RestoreRiskFacts } from "./restore-facts";
 
-/** A file as it is on the node. `from` is the value of an `allowRollback` entry. */
+/** A file as it is on the node. `from` identifies its content, and confirms no secret. */
 interface FileFacts {
   readonly path: string;
   readonly from: string;
@@ -105,7 +105,7 @@ export const namedRiskSchema = z.object({
 export type NamedRisk = Readonly<z.infer<typeof namedRiskSchema>>;
 
 export const acceptedRiskSchema = namedRiskSchema.extend({
-  by: z.string().describe("The flag or key that accepted the risk, such as accept or --node."),
+  by: z.string().describe("The flag or key that accepted the risk, such as accept or --roll-back."),
 });
 
 export type AcceptedRisk = Readonly<z.infer<typeof acceptedRiskSchema>>;

@@ -24,11 +24,6 @@ export interface GivenConsents {
   readonly keptRevision?: number | undefined;
   readonly replaceMemberIds?: readonly (string | undefined)[] | undefined;
   readonly acceptAuthorities?: readonly string[] | undefined;
-  /** The nodes selected with `--node`. */
-  readonly onlyNodes?: readonly string[] | undefined;
-  /** True once this run has taken a file back. */
-  readonly hasTakenBack?: boolean;
-  readonly allowRollback?: readonly { pod?: string | undefined; file?: string | undefined; from: string }[] | undefined;
 }
 
 /** A flag or key that accepts risks without naming their IDs. */

@@ -1,25 +1,10 @@
 // The one table of risks, and of the flags and keys that accept them.
 // The keys that name a cluster, a revision, a member or a CA are also inputs of the assessment. No rule reads the others.
 
-import { isSameVersion } from "../version";
 import { restoreRows } from "./restore-risks";
 import type { Risk, RiskKind } from "./risk";
-import type { Alias, GivenConsents, Row } from "./row";
+import type { GivenConsents, Row } from "./row";
 import { ofMachines } from "./scope";
-
-/** Rules report no risk for the nodes that a run leaves out. */
-const selectedNodes = {
-  name: "--node",
-  scope: "on the selected nodes",
-  covers: (_risk: Risk, { onlyNodes = [] }: GivenConsents): boolean => onlyNodes.length > 0,
-};
-
-const fileRollback: Alias<"untested-edit" | "revert-file" | "overwrite-key"> = {
-  name: "allowRollback",
-  scope: "with this `file` and `from`",
-  covers: ({ facts }, { allowRollback = [] }) =>
-    allowRollback.some(({ file, from }) => file === facts.path && from === facts.from),
-};
 
 const ofAdoption = {
   facts: "the kept cluster, the other clusters on the nodes, and the cluster and revision in the stack's state",
@@ -182,13 +167,7 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning: "A step stops the last working copy of a service that normally has several.",
     facts: "the running process or VM",
     outage: ofMachines,
-    aliases: [
-      {
-        name: "--node",
-        scope: "on the selected nodes, except for the API server",
-        covers: (risk, given) => selectedNodes.covers(risk, given) && risk.facts.subject !== "kube-apiserver",
-      },
-    ],
+    aliases: [],
   },
   "data-switch": {
     meaning: "etcd starts on another directory than the one that it last used, which may have newer data.",
@@ -200,7 +179,7 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning: "A running pod gets a manifest that has failed on another node, or may have.",
     facts: "the running container, and the other node",
     outage: ofMachines,
-    aliases: [selectedNodes],
+    aliases: [],
   },
   unverified: {
     meaning: "A manifest or encryption configuration that was found in a broken cluster replaces one that works.",
@@ -212,48 +191,32 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning: "A file is written again, although its reader failed with it and it was taken back.",
     facts: "the failed attempt",
     outage: [],
-    aliases: [
-      {
-        name: "--node",
-        scope: "once in a run, and not under the last working API server of several",
-        covers: (risk, given) =>
-          selectedNodes.covers(risk, given) && !given.hasTakenBack && risk.facts.lastApiServer === undefined,
-      },
-    ],
+    aliases: [],
   },
   "restart-without-peers": {
     meaning: "A working program restarts to load a file, while another node could not take over.",
     facts: "the file, the unhealthy node, and the running processes",
     outage: ofMachines,
-    aliases: [selectedNodes],
+    aliases: [],
   },
   "untested-edit": {
     meaning:
       "An edit of the kubelet or the runtime goes to a further node. It can break pods, which `up` does not test.",
     facts: "the live file and the edit",
     outage: [],
-    aliases: [fileRollback, selectedNodes],
+    aliases: [],
   },
   "revert-setting": {
     meaning: "A pod goes back to an older version, or loses a flag that stored data or issued tokens depend on.",
     facts: "both values, and when the manifest was changed",
     outage: [],
-    aliases: [
-      {
-        name: "allowRollback",
-        scope: "with this `pod` and `from`",
-        covers: ({ facts }, { allowRollback = [] }) =>
-          allowRollback.some(
-            ({ pod, from }) => pod === facts.pod && (from === facts.from || isSameVersion(from, facts.from)),
-          ),
-      },
-    ],
+    aliases: [],
   },
   "revert-file": {
     meaning: "A working file is reverted that an upgrade, a change of members or a person has rewritten.",
     facts: "the live file",
     outage: [],
-    aliases: [fileRollback],
+    aliases: [],
   },
   "revert-change": {
     meaning:
@@ -277,6 +240,6 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning: "A valid key, CA or encryption configuration is replaced by the declared one.",
     facts: "the live file",
     outage: [],
-    aliases: [fileRollback],
+    aliases: [],
   },
 };

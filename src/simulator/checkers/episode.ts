@@ -78,11 +78,11 @@ export class Judge {
     return new OutcomeChecker({ start, controlPlane, lineage, group, edits, knownErrors: files.knownErrors });
   }
 
-  onEffect(site: Site, applied: AppliedEffect, selected: readonly string[] = []): void {
+  onEffect(site: Site, applied: AppliedEffect): void {
     const { step, index, before, after, error } = applied;
     // A backup's encryption configuration belongs to the backup's data, which `checkHealthy` checks once it is restored.
     const isForOtherData = step.kind === "deliverPki" && site.controlPlane.etcd?.restore !== undefined;
-    if (!isForOtherData) this.violations.push(...this.files.checkEffect(applied, selected.includes(step.node)));
+    if (!isForOtherData) this.violations.push(...this.files.checkEffect(applied));
     this.violations.push(...checkDelivery(applied, Object.keys(site.controlPlane.nodes)));
     if (error !== undefined || before.etcd === undefined || after.etcd === undefined) return;
     if (site.controlPlane.etcd?.restore !== undefined) this.watch.see(applied);

@@ -21,13 +21,12 @@ export class FileJudge {
     return [...this.triedOn.keys()];
   }
 
-  /** `isSelected` is true if the operator chose the step's node with `--node`, which tries a rejected file again. */
-  checkEffect({ step: { node }, before, after }: AppliedEffect, isSelected: boolean): readonly Violation[] {
+  checkEffect({ step: { node }, before, after }: AppliedEffect): readonly Violation[] {
     if (diskOf(before, node).files === diskOf(after, node).files) return [];
     const isRewritten = fileAt(before, node, encryptionFile).sha256 !== fileAt(after, node, encryptionFile).sha256;
     const violations = isRewritten ? [...checkReadable(after, node)] : [];
     for (const error of newErrors(before, after, node)) {
-      const first = isSelected ? node : (this.triedOn.get(error) ?? node);
+      const first = this.triedOn.get(error) ?? node;
       this.triedOn.set(error, first);
       const isEdit = Object.values(diskOf(after, node).files).some(({ text }) =>
         this.edits.some((edit) => text?.includes(edit)),

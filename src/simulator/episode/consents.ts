@@ -3,7 +3,6 @@
 import type { NextAction } from "../../core/next-action";
 import { kubeSystemUidOf } from "../../etcd/world/kube-system";
 import { hasQuorum } from "../../etcd/world/raft";
-import { controlPlaneComponents } from "../../nodes/pod";
 import type { World } from "../world";
 
 /** A risk as a refusal names it. */
@@ -29,13 +28,6 @@ export function keyFor({ kind, where }: Offer, world: World, takesRollBack: bool
     case "adopt-keys": {
       const cas = nodes.flatMap(({ certificates }) => certificates?.authorities ?? []);
       return set(["certificates", "acceptAuthorities"], [...new Set(cas.flatMap(({ fingerprints }) => fingerprints))]);
-    }
-    case "revert-setting": {
-      const versions = nodes
-        .flatMap(({ containers }) => containers)
-        .filter(({ name }) => name === "etcd" || controlPlaneComponents.some((pod) => pod === name))
-        .map(({ name, image }) => [image, { pod: name, from: image.split(":").at(-1) }] as const);
-      return set(["allowRollback"], [...new Map(versions).values()]);
     }
     default:
       return [];

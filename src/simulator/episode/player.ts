@@ -133,7 +133,7 @@ export class Player {
     const holder = memoryWorld(site.world, (now) => outcome.see(now));
     let isCancelled = false;
     const subject = { ...site.recorded, ...parts, controlPlane: site.controlPlane, request, compareFiles, onlyNodes };
-    this.scripts = { onEffect: (effect) => judge.onEffect(site, effect, onlyNodes) };
+    this.scripts = { onEffect: (effect) => judge.onEffect(site, effect) };
     const { result, violations, recorded } = await runUp(subject, holder, {
       isCancelled: () => isCancelled,
       onEffect: this.scripts.onEffect,

@@ -12,7 +12,9 @@ import {
 import { updateFiles } from "../../../src/control-plane/capture/files";
 import { planCaCopy } from "../../../src/control-plane/plan/certificates/copy-cas";
 import { recordFiles } from "../../../src/control-plane/plan/changes/applied-files";
+import { consentsOf } from "../../../src/control-plane/plan/consents";
 import { planKeyFiles } from "../../../src/control-plane/plan/keys/files";
+import { allKeyStates, overwriteRisk } from "../../../src/control-plane/plan/keys/states";
 import { planOnce } from "../../../src/control-plane/plan/planner";
 import { seen } from "../../../src/nodes/observation";
 import { parseCertificates } from "../../../src/nodes/probe/diagnostics/certificates";
@@ -84,8 +86,12 @@ describe("encryption keys", () => {
   });
 
   describe("in a rollback with consent", () => {
-    const consenting = (nodes, edit?) =>
-      factsOf(nodes, { allowRollback: [{ file: encryptionPath, from: materialOf(nodes[0]).ids[0] }] }, edit);
+    const consenting = (nodes, edit?) => {
+      const facts = factsOf(nodes, {}, edit);
+      const changed = allKeyStates(facts.controlPlane, facts.observations).filter(({ state }) => state === "changed");
+      const accept = changed.map((file) => consentsOf(facts).name(overwriteRisk(file, facts)).id);
+      return factsOf(nodes, { accept }, edit);
+    };
     const outcome = (...nodes) => {
       const { writes, blockers } = planKeyFiles(consenting(nodes), "cp-0");
       return [...writes.map(() => "written"), ...blockers.map(({ reason }) => reason)].join();

@@ -11,7 +11,6 @@ import { objectToUpdate, rotatedOnPeers } from "../../../src/control-plane/captu
 import { findFaults } from "../../../src/control-plane/doctor/findings";
 import { isRepaired } from "../../../src/control-plane/doctor/repaired-causes";
 import { planCertificates } from "../../../src/control-plane/plan/certificates";
-import { noteUnusedFileConsents } from "../../../src/control-plane/plan/changes/file-changes";
 import { planKeyFiles } from "../../../src/control-plane/plan/keys/files";
 import { Planner } from "../../../src/control-plane/plan/planner";
 import { renderStep } from "../../../src/control-plane/text/step-command";
@@ -127,13 +126,6 @@ describe("declared key material", () => {
     node.change("cp $P/apiserver.crt $P/ca.crt");
     const { facts } = await plan();
     expect(objectToUpdate(facts, "cp-0", `${pki}/apiserver.crt`)).to.contain("ca.crt is missing or damaged");
-  });
-
-  it("still needs the consent for a key that the plan does not list as a drift", async () => {
-    settings = { allowRollback: [{ file: `${pki}/ca.key`, from: "sha256:0" }] };
-    expect(noteUnusedFileConsents((await plan()).facts, [])).to.have.length(1);
-    node.change(regenerate);
-    expect(noteUnusedFileConsents((await plan()).facts, [])).to.deep.equal([]);
   });
 
   it("leaves a damaged key of a certificate to up", async () => {

@@ -82,7 +82,6 @@ const stacks: Readonly<Record<string, Stack>> = {
       files: "../test/stacks/node-files",
       secretValues: { address: "10.0.0.2" },
       secretFiles: { "nodes/a/etc/default/kubelet": "TOKEN=hunter22" },
-      allowRollback: [{ pod: "kube-scheduler", from: "v1.34.3" }],
       repairsOnly: true,
       revertWorkingChanges: true,
       accept: ["last-copy-0a1b2c3d4e"],

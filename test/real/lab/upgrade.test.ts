@@ -5,7 +5,6 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { type Built, buildUpgrade } from "./binaries";
 import { keysDigestOf, writeKeysThrough } from "./etcd-lab";
-import { declare } from "./etcd-project";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
@@ -115,8 +114,7 @@ describe("a real kubeadm node that is changed on purpose", function () {
       .and.not.to.contain("restore");
     expect(await sumOf("*")).to.equal(upgraded);
 
-    // With its manifest and its containers gone, only etcd's database shows the version. Consent changes nothing.
-    declare(project, { "quorate:allowRollback": [{ pod: "etcd", from: "3.6.5-0" }] });
+    // With its manifest and its containers gone, only etcd's database shows the version.
     await loseManifest("etcd");
     expect((await project.preview()).output)
       .to.contain("etcd 3.5 cannot start on data from etcd 3.6")

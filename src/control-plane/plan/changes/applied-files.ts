@@ -46,7 +46,7 @@ export function isAsApplied(record: AppliedFiles[string] | undefined, node: Obse
   return isAppliedContent(record, observedFile(node, path), path);
 }
 
-/** Returns the `from` of an `allowRollback` entry. It is printed and committed, and a digest would confirm a guessed password. */
+/** Identifies the live content in a risk. The risk's ID is printed, and with a digest it would confirm a guessed password. */
 function consentValue(node: ObservedNode, path: string, file: FileDeclaration): string {
   const { text, sha256, changedAtSeconds } = observedFile(node, path) ?? {};
   const texts = [text, "content" in file ? file.content : undefined];

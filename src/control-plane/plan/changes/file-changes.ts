@@ -11,7 +11,6 @@
 // A file that is still as last applied is always written: the difference is the owner's edit.
 
 import { advice, commandFor, quorate } from "../../../core/advice";
-import { type Finding, note } from "../../../core/finding";
 import { minorsAhead, parseVersion } from "../../../core/version";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
@@ -21,7 +20,7 @@ import { isUnitFile, observedFile, readerStart } from "../../../nodes/files/read
 import { type ObservedNode, observedNode } from "../../../nodes/observation";
 import { hasFailingReader } from "../../../nodes/plan/failing-readers";
 import { diffFiles, isAlteredProgram } from "../../../nodes/plan/file-drift";
-import { allKeyStates, keyStatesOf, mayOverwrite } from "../keys/states";
+import { keyStatesOf, mayOverwrite } from "../keys/states";
 import { IgnoredParts } from "../scope/ignored-parts";
 import { appliedVersions, entryPath, fileFacts, isAsApplied } from "./applied-files";
 import { isNewer, liveVersions, unknownVersion, unknownVersions } from "./file-versions";
@@ -171,28 +170,4 @@ function isPatch({ from, to }: ReaderUpgrade): boolean {
   if (from === unknownVersion) return true;
   const [left, right] = [parseVersion(from), parseVersion(to)];
   return left !== undefined && right !== undefined && minorsAhead(left, right) === 0;
-}
-
-/** Reports the `allowRollback` entries for files that differ on no node. `drifts` are those of the whole plan. */
-export function noteUnusedFileConsents(
-  { controlPlane, observations }: Comparison,
-  drifts: readonly object[],
-): readonly Finding[] {
-  const [node = ""] = Object.keys(controlPlane.nodes).sort();
-  if (controlPlane.allowRollback === undefined) return [];
-  const keys = allKeyStates(controlPlane, observations);
-  // The keys of a replaced CA are one drift, which names only the certificate.
-  const differs = (file: string) =>
-    drifts.some((drift) => "path" in drift && drift.path === file) ||
-    keys.some(({ path, state }) => path === file && state === "changed");
-  return controlPlane.allowRollback
-    .filter(({ file }) => file !== undefined && !differs(file))
-    .map(({ file, from }) =>
-      note(
-        "rollback-consent-unused",
-        node,
-        `allowRollback lists ${file}, but it differs on no observed node: remove the entry`,
-        { variant: `${file} ${from}` },
-      ),
-    );
 }

@@ -22,17 +22,11 @@ import type { FileLimits } from "../files/rollout";
 import { applyChangeRules } from "../holds/apply";
 import { adoptLiveChanges, mapPods } from "./adopt";
 import { refuseApiReferences } from "./api-references";
-import { findOutdatedFiles, type HeldFile, noteUnusedFileConsents, refuseFileReversals } from "./file-changes";
+import { findOutdatedFiles, type HeldFile, refuseFileReversals } from "./file-changes";
 import { awaitKeptPods } from "./kept-pods";
 import { type Comparison, findReversals } from "./live-changes";
 import { listPodContainers, type PodContainer, pausedPod } from "./live-pod";
-import {
-  type HeldManifest,
-  noteUnusedConsents,
-  refuseDataSwitches,
-  refuseOldBinaries,
-  refuseReversals,
-} from "./refusals";
+import { type HeldManifest, refuseDataSwitches, refuseOldBinaries, refuseReversals } from "./refusals";
 import { isCapturedUpgrade, isUpgraded, mergeUpgrade } from "./upgrade-merge";
 import { findVersionChanges, refuseVersionChanges } from "./version-changes";
 
@@ -84,8 +78,7 @@ export function guardChanges(
   const plan = planInOrder(verdicts, run ?? atStart, (kept) =>
     planAllowed(comparison, { pods, files }, choicesFor(verdicts, kept), makePlan),
   );
-  const unused = [...noteUnusedConsents(reversals, comparison), ...noteUnusedFileConsents(comparison, plan.drifts)];
-  return { ...withRejectedEdits(plan, comparison), notes: [...plan.notes, ...unused] };
+  return { ...withRejectedEdits(plan, comparison), notes: [...plan.notes] };
 }
 
 function planAllowed(comparison: Comparison, { pods, files }: Refusals, choices: Choices, makePlan: MakePlan): Plan {

@@ -6,7 +6,7 @@ import type { Risk } from "../../../core/consent/risk";
 import { compareVersions, newestOf } from "../../../core/version";
 import { manifestFileName } from "../../../nodes/declaration";
 import { type VersionedImage, versionedImage, withTag } from "../../../nodes/image";
-import { imageSetting, type LastApplied, type LiveChange, type Rollback } from "../../../nodes/live-change";
+import { imageSetting, type LastApplied, type LiveChange } from "../../../nodes/live-change";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { isPodStable } from "../../../nodes/plan/pod-stability";
@@ -39,8 +39,8 @@ export interface Reversal {
   readonly isDeclared: boolean;
   /** True if only the data stored in etcd shows that the setting was used. No manifest or container has the setting. */
   readonly isInferred?: boolean;
-  /** The `allowRollback` entry that would allow the reversal. */
-  readonly consent: Rollback;
+  /** The live value: an image tag, or --flag=value. */
+  readonly from: string;
 }
 
 /** Finds the reversals in every pod whose manifest differs from the declared one. */
@@ -54,7 +54,7 @@ export function findReversals(comparison: Comparison): readonly Reversal[] {
     });
 }
 
-export function riskOf({ place, change, consent: { from } }: Reversal): Risk {
+export function riskOf({ place, change, from }: Reversal): Risk {
   const { node, pod, declared } = change;
   const facts = { pod, from, to: declared.join(), changedAt: manifestOf(place.node, pod)?.modifiedAtSeconds };
   return { kind: "revert-setting", where: node, facts, summary: `revert ${pod} from ${from}, although ${change.risk}` };
@@ -98,7 +98,7 @@ function versionReversal(place: PodContainer, comparison: Comparison): Reversal 
       risk: "the older version may be unable to read data written by the newer version",
     },
     isDeclared: applied !== undefined && compareVersions(applied, live.version) === 0,
-    consent: { pod: place.pod, from: live.tag },
+    from: live.tag,
   };
 }
 
@@ -163,7 +163,7 @@ function flagReversal(place: PodContainer, rule: FlagRule, comparison: Compariso
     place,
     change: { ...subjectOf(place), setting: flag, live, declared, seenOn, risk },
     isDeclared,
-    consent: { pod: place.pod, from: live.length === 0 ? flag : `${flag}=${live.join(",")}` },
+    from: live.length === 0 ? flag : `${flag}=${live.join(",")}`,
   });
   // A failing pod may have lost the flag, so also check which value its peers use.
   const sources = isWorking(place) ? [place] : [place, ...peers];

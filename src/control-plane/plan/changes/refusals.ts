@@ -2,8 +2,6 @@
 // without consent.
 
 import { advice, commandFor, doing, quorate } from "../../../core/advice";
-import { Consents } from "../../../core/consent";
-import { type Finding, note } from "../../../core/finding";
 import { knownFields } from "../../../core/known-fields";
 import { minorsAhead, minorText, newestOf, parseVersion, type Version } from "../../../core/version";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
@@ -49,30 +47,6 @@ export function refuseDataSwitches({ controlPlane, places, consents }: Compariso
   });
 }
 
-/** Reports unused `allowRollback` entries. A leftover entry is a risk: if a node gets that value again, `up` reverts the value. */
-export function noteUnusedConsents(
-  reversals: readonly Reversal[],
-  { controlPlane, consents }: Comparison,
-): readonly Finding[] {
-  const [node = ""] = Object.keys(controlPlane.nodes).sort();
-  return (controlPlane.allowRollback ?? [])
-    .filter(
-      (given) =>
-        given.pod !== undefined &&
-        !reversals.some((reversal) =>
-          new Consents(consents.firstScope, { allowRollback: [given] }).accepts(riskOf(reversal)),
-        ),
-    )
-    .map(({ pod, from }) =>
-      note(
-        "rollback-consent-unused",
-        node,
-        `allowRollback lists ${from} for ${pod}, but no observed node has it: remove the entry`,
-        { variant: `${pod} ${from}` },
-      ),
-    );
-}
-
 function refuseReversal(reversal: Reversal, { places }: Comparison): HeldManifest {
   const { place, change, isDeclared } = reversal;
   const { node, setting, risk } = change;
@@ -97,8 +71,8 @@ function refuseReversal(reversal: Reversal, { places }: Comparison): HeldManifes
   };
 }
 
-function describeLive({ change: { node, pod, setting, seenOn }, consent, isInferred }: Reversal): string {
-  const live = setting === imageSetting ? `the newer version ${consent.from}` : consent.from;
+function describeLive({ change: { node, pod, setting, seenOn }, from, isInferred }: Reversal): string {
+  const live = setting === imageSetting ? `the newer version ${from}` : from;
   if (isInferred === true) return `cannot restore the declared ${pod}: etcd's data shows that it ran with ${live}`;
   return seenOn === node ? `${pod} has ${live}` : `cannot restore the declared ${pod}: ${seenOn} has ${live}`;
 }

@@ -84,8 +84,9 @@ export function planTrials(
   const notes: Finding[] = [];
   for (const [path, own] of Map.groupBy(edits, (edit) => edit.path)) {
     const tried = own.map((edit) => findTriedNode(edit, nodes, lastApplied));
+    const untried = tried.some(Boolean) ? undefined : own.find(({ at }) => isSelected(at));
     // A correction goes to the node that has the first attempt.
-    const first = own.find(({ at }) => isAhead(at, path, lastApplied)) ?? (tried.some(Boolean) ? undefined : own[0]);
+    const first = own.find(({ at }) => isAhead(at, path, lastApplied)) ?? untried;
     const further = own.filter((edit, index) => edit !== first && (first !== undefined || tried[index] !== undefined));
     const waiting = further.filter((edit) => isSelected(edit.at) && !consents.accepts(riskOf(edit, nodes)));
     const [next] = waiting;

@@ -23,7 +23,7 @@ export interface KeyVersion
   readonly consent?: string;
 }
 
-/** Returns the `from` of the `allowRollback` entry that lets `up` overwrite this version. */
+/** Identifies this version in the risk of overwriting it. */
 function consentOf({ consent, ids }: KeyVersion): string {
   return consent ?? ids[0] ?? "";
 }

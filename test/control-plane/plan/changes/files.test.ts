@@ -1,6 +1,5 @@
 // Declared files across upgrades: what `up` reverts, and what `capture --update` adopts.
 
-import { createHash } from "node:crypto";
 import { expect } from "chai";
 import { updateDeclaration } from "../../../../src/control-plane/capture/declaration";
 import { findOutdatedFiles } from "../../../../src/control-plane/plan/changes/file-changes";
@@ -147,12 +146,8 @@ describe("declared files and deliberate change", function () {
     const [{ id }] = site.preview().blockers[0].risks;
     site.controlPlane = { ...outdated, accept: [id] };
     expect(site.preview().blockers).to.deep.equal([]);
-    const { path } = site.preview().drifts[0];
-    const from = `sha256:${createHash("sha256").update(text()).digest("hex").slice(0, 16)}`;
-    site.controlPlane = { ...outdated, allowRollback: [{ file: path, from }] };
     await site.settles();
     expect(text()).to.contain("maxPods: 110");
-    expect(site.preview().notes.map(({ kind }) => kind)).to.include("rollback-consent-unused");
   });
 
   it("keeps and applies the owner's edit, also after an upgrade [guard: adopt-damage-or-overwrite-edit]", async () => {

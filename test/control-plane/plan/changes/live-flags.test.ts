@@ -94,7 +94,7 @@ describe("encryption at rest that was turned on after the capture", function () 
     expect(JSON.stringify(site.recorded)).not.to.contain("enc.yaml");
     site.controlPlane = first;
     expect(reasonsOf(site.preview())).to.deep.equal(["rollback-needs-consent"]);
-    site.allowRollback([apiServer], encryption);
+    site.accept();
     expect(writesOf(site.preview().steps)).to.deep.equal([`cp-0 ${apiServer}`]);
     site.controlPlane = first;
     site.inject(removed("cp-0", apiServer));

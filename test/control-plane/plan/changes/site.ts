@@ -6,6 +6,7 @@ import type { ConvergeResult } from "../../../../src/control-plane/converge/roun
 import type { ControlPlaneDeclaration } from "../../../../src/control-plane/declaration";
 import { adoptLiveChanges, mapPods } from "../../../../src/control-plane/plan/changes/adopt";
 import type { RecordedState } from "../../../../src/control-plane/plan/history";
+import { openRisks, withAcceptedIds } from "../../../../src/core/consent/ids";
 import { type JsonObject, mapStrings } from "../../../../src/core/json";
 import { commandLineOf, containersIn, controlPlaneComponents } from "../../../../src/nodes/pod";
 import { advance, type Fault, injectFault, memoryWorld, observeNode, type World } from "../../../../src/simulator";
@@ -78,9 +79,14 @@ export class Site {
     this.inject(...this.nodes.map((node): Fault => ({ kind: "images-pulled", node, images })));
   }
 
-  allowRollback(pods: readonly string[], from: string): void {
-    const allowRollback = [...(this.controlPlane.allowRollback ?? []), ...pods.map((pod) => ({ pod, from }))];
-    this.controlPlane = { ...this.controlPlane, allowRollback };
+  /** Accepts the open risks of the preview, or those whose summary contains `text`. */
+  accept(text = ""): void {
+    const risks = openRisks(this.preview()).filter(({ summary }) => summary.includes(text));
+    expect(risks).not.to.deep.equal([]);
+    this.controlPlane = withAcceptedIds(
+      this.controlPlane,
+      risks.map(({ id }) => id),
+    );
   }
 
   /** Follows the next action `update-declaration`. */

@@ -33,11 +33,10 @@ describe("a file without a restart", function () {
   it("is edited on one node at a time, but repaired on all at once [guard: spread-file-without-readers]", async () => {
     const path = "/etc/cni/net.d/net.conf";
     const cluster = await adopted(path, '{"mtu":1500}', { kind: "configuration", content: '{"mtu":1500}' });
-    cluster.onlyNodes = names;
-    expect(await cluster.edit(path, "1500", "1400").repair()).to.deep.equal(
+    const { steps } = await cluster.edit(path, "1500", "1400").up();
+    expect([...steps, ...(await cluster.accepting().repair())]).to.deep.equal(
       names.flatMap((node) => [`${node} writeFile net.conf`, `${node} settleFiles finished`]),
     );
-    cluster.onlyNodes = undefined;
     cluster.suffer(names.map((node) => ({ kind: "file-removed", node, path })));
     expect(await cluster.repair()).to.deep.equal(names.map((node) => `${node} writeFile net.conf`));
   });

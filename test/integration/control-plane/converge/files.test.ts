@@ -141,7 +141,7 @@ describe("rolling out a declared file", function () {
     );
   });
 
-  it("restarts nothing while a peer is down, unless the node is selected [guard: restart-reader-without-peers]", async () => {
+  it("restarts nothing while a peer is down, unless the risk is accepted [guard: restart-reader-without-peers]", async () => {
     const cluster = new FileCluster(3)
       .applied()
       .suffer([off("cp-2")])
@@ -150,7 +150,8 @@ describe("rolling out a declared file", function () {
     expect(steps).to.deep.equal([]);
     expect(reasons).to.include("file-needs-healthy-peers");
     cluster.onlyNodes = ["cp-1"];
-    expect((await cluster.up()).steps).to.deep.equal(rollout("cp-1"));
+    expect((await cluster.up()).steps).to.deep.equal([]);
+    expect((await cluster.accepting().up()).steps).to.deep.equal(rollout("cp-1"));
   });
 
   it("does not load a written file if a peer has failed since [guard: restart-before-files, node-gate]", async () => {
@@ -182,12 +183,10 @@ describe("rolling out a declared file", function () {
       expect(await cluster.edit(path, to, from).repair()).to.deep.equal([]);
     });
 
-  it("tries a rejected file once more with --node, and a corrected file without it", async () => {
+  it("tries a rejected file once more with a consent, and a corrected file without it", async () => {
     const cluster = new FileCluster(1).applied().edit(config, "110", "-1");
     const { steps, reasons } = await cluster.up();
-    cluster.onlyNodes = ["cp-0"];
-    expect(await cluster.up()).to.deep.include({ steps, reasons });
-    cluster.onlyNodes = undefined;
+    expect(await cluster.accepting().up()).to.deep.include({ steps, reasons });
     expect(await cluster.edit(config, "-1", "120").repair()).to.deep.equal(rollout("cp-0"));
   });
 

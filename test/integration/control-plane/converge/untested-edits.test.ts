@@ -1,6 +1,5 @@
 // An edit of a kubelet or runtime file stays on one node until its owner has tested it.
 
-import { createHash } from "node:crypto";
 import { expect } from "chai";
 import { planOnce } from "../../../../src/control-plane/plan/planner";
 import { observeNode } from "../../../../src/simulator";
@@ -41,7 +40,7 @@ async function expectStop(cluster: FileCluster) {
 describe("an edit that no check of up can test", function () {
   this.timeout(120_000);
 
-  it("goes to one node, and to the others with --node [guard: spread-untested-edit]", async () => {
+  it("goes to one node, and to the others with a consent, but not with --node [guard: spread-untested-edit]", async () => {
     const cluster = withMirror(await applied());
     const { steps, blockers, notes } = cluster.preview();
     expect([[...new Set(steps.map(({ node }) => node))], blockers]).to.deep.equal([["cp-0"], []]);
@@ -50,10 +49,8 @@ describe("an edit that no check of up can test", function () {
     expectWording([cause, noted, message, nextStep]);
     expect(nodesWith(cluster)).to.deep.equal(["cp-0"]);
     cluster.onlyNodes = ["cp-1", "cp-2"];
-    expect(cluster.preview().accepted.map(({ kind, where, by }) => [kind, where, by])).to.deep.equal(
-      cluster.onlyNodes.map((node) => ["untested-edit", node, "--node"]),
-    );
-    await cluster.repair();
+    await expectStop(cluster);
+    await cluster.accepting().repair();
     expect(nodesWith(cluster)).to.deep.equal(names);
     expect(JSON.stringify(cluster.recorded.lastApplied)).not.to.contain("isAhead");
   });
@@ -111,22 +108,13 @@ describe("an edit that no check of up can test", function () {
     expect(nodesWith(cluster)).to.deep.equal(["cp-1"]);
   });
 
-  const consents = {
-    accept: ({ nextActions: [{ ids }] }) => ids,
-    allowRollback: (_blocker, cluster: FileCluster) => {
-      const digest = createHash("sha256").update(cluster.texts(runtime)[1]).digest("hex");
-      return [{ file: runtime, from: `sha256:${digest.slice(0, 16)}` }];
-    },
-  };
-  for (const [key, consentTo] of Object.entries(consents))
-    it(`goes on with ${key}, which does not cover the next edit`, async () => {
-      const cluster = withMirror(await applied());
-      const value = consentTo(await expectStop(cluster), cluster);
-      cluster.controlPlane = { ...cluster.controlPlane, [key]: value };
-      await cluster.repair();
-      await expectStop(cluster.edit(runtime, "typo", "other"));
-      expect(nodesWith(cluster)).to.deep.equal(["cp-1", "cp-2"]);
-    });
+  it("goes on with a consent, which does not cover the next edit", async () => {
+    const cluster = withMirror(await applied());
+    await expectStop(cluster);
+    await cluster.accepting().repair();
+    await expectStop(cluster.edit(runtime, "typo", "other"));
+    expect(nodesWith(cluster)).to.deep.equal(["cp-1", "cp-2"]);
+  });
 
   it("stops although each node has its own value, also on two nodes", async () => {
     const cluster = withMirror(await applied(2), (node) => `typo-${node}`);
@@ -192,9 +180,8 @@ describe("an edit that no check of up can test", function () {
     const original = cluster.controlPlane;
     await expectStop(cluster.declare(dropIn, () => dropInEntry));
     expect(nodesWith(cluster, dropIn)).to.deep.equal(["cp-0"]);
-    cluster.onlyNodes = names;
-    await cluster.repair();
-    Object.assign(cluster, { controlPlane: original, onlyNodes: undefined });
+    await cluster.accepting().repair();
+    cluster.controlPlane = original;
     await expectStop(cluster);
     expect(nodesWith(cluster, dropIn)).to.deep.equal(["cp-1", "cp-2"]);
   });
@@ -209,9 +196,8 @@ describe("an edit that no check of up can test", function () {
 
   it("needs no second test when damage to it is reverted, also without a state", async () => {
     const cluster = withMirror(await applied());
-    cluster.onlyNodes = names;
-    await cluster.repair();
-    cluster.onlyNodes = undefined;
+    await expectStop(cluster);
+    await cluster.accepting().repair();
     const damage = (node: string) => ({ kind: "file-edited", node, path: runtime, from: "typo", to: "x" }) as const;
     const revert = async () => {
       const risks = cluster.preview().blockers.flatMap(({ risks }) => risks);

@@ -1,6 +1,7 @@
 // A cluster that its owner upgraded after the capture is never downgraded by accident.
 
 import { expect } from "chai";
+import { openRisks } from "../../../../../src/core/consent/ids";
 import { controlPlaneComponents } from "../../../../../src/nodes/pod";
 import {
   edited,
@@ -13,7 +14,6 @@ import {
   writesOf,
 } from "../../../../control-plane/plan/changes/site";
 import { misspeltScheduler } from "../../../../simulator/worlds";
-import { expectWording } from "../../../../wording";
 
 describe("a live version that is newer than the declared one", function () {
   this.timeout(120_000);
@@ -119,14 +119,12 @@ describe("a rollback", function () {
     await site.settles();
     site.controlPlane = first;
     expect(reasonsOf(site.preview())).to.deep.equal(["rollback-needs-consent"]);
-    site.allowRollback(controlPlaneComponents, "v1.34.2");
-    site.allowRollback(["kube-apiserver"], newTags.kubernetes);
+    site.accept("revert kube-apiserver");
     expect(reasonsOf(site.preview())).to.deep.equal(["rollback-needs-consent", "version-skew"]);
     expect(writesOf(site.preview().steps)).to.deep.equal([]);
-    site.allowRollback(controlPlaneComponents, newTags.kubernetes);
-    const { applied, plan } = await site.settles();
+    site.accept();
+    const { applied } = await site.settles();
     expect(writesOf(applied).slice(6)).to.have.members(site.nodes.map((node) => `${node} kube-apiserver`));
-    expectWording([...new Set(plan.notes.map(({ cause }) => cause))]);
   });
 
   it("needs consent when only the state records the newer version", async () => {
@@ -140,18 +138,17 @@ describe("a rollback", function () {
     expect([applied, reasonsOf(plan)]).to.deep.equal([[], ["rollback-needs-consent"]]);
   });
 
-  it("of etcd's minor version is refused with consent too", async () => {
+  it("of etcd's minor version is refused, and offers no consent", async () => {
     const site = await Site.adopted();
     site.onEach((node) => ({ kind: "owner-upgraded", node, etcd: newTags.etcd }));
-    site.allowRollback(["etcd"], newTags.etcd);
     const { applied, plan } = await site.up();
-    expect([applied, reasonsOf(plan)]).to.deep.equal([[], ["etcd-downgrade"]]);
+    expect([applied, reasonsOf(plan), openRisks(plan)]).to.deep.equal([[], ["etcd-downgrade"], []]);
   });
 
   it("of one etcd member is possible while the cluster version is still the old one", async () => {
     const site = await Site.adopted();
     site.inject({ kind: "owner-upgraded", node: "cp-1", etcd: newTags.etcd });
-    site.allowRollback(["etcd"], newTags.etcd);
+    site.accept();
     expect(writesOf((await site.settles()).applied)).to.deep.equal(["cp-1 etcd"]);
   });
 
