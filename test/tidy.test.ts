@@ -205,7 +205,7 @@ describe("source files", () => {
     const policies = [
       "scope/agreed-plan",
       "boot/order",
-      "changes/guard",
+      "schedule",
       "propose/control-plane",
       "scope/limit",
       "scope/partial-plans",
@@ -226,7 +226,7 @@ describe("source files", () => {
   const planning = files
     .filter(({ name }) => /^src\/(control-plane|runs|provider|cli)\//.test(name))
     .flatMap(declarationsOf);
-  const isHoldRule = ({ code }: { code: string }) => /\): (Plan)?Hold \{/.test(code);
+  const isHoldRule = ({ code }: { code: string }) => /\): Hold \{/.test(code);
 
   it("remove a control plane's steps in one place: a rule only returns the steps that it holds back", () => {
     const filters = /\b(steps|chain)\s*\.(filter|slice|splice|toSpliced|shift|pop)\(/;
@@ -236,11 +236,19 @@ describe("source files", () => {
       .filter((declaration) => !isHoldRule(declaration))
       .filter(({ code }) => [filters, rebuilds, empties].some((pattern) => pattern.test(code)));
     expect(removing.map(({ file, name }) => `${file} ${name}`)).to.deep.equal([
-      // Lists the steps that are only shown.
-      "src/control-plane/plan/differences/order.ts withOutlook",
-      "src/control-plane/plan/holds/apply.ts without",
+      // Lists the waits that it has held.
+      "src/control-plane/plan/causes/known-causes.ts withKnownCauses",
+      "src/control-plane/plan/hold.ts withHold",
+      // These leave out what cannot run yet, before the steps are a plan.
+      "src/control-plane/plan/propose/etcd.ts chainWithout",
       // Sorts the steps and keeps all of them.
       "src/control-plane/plan/propose/etcd.ts joinEtcd",
+      "src/control-plane/plan/propose/etcd.ts withoutFutileWaits",
+      ...["secondStarts", "ofRollout", "ofEtcdPlan", "unsafeEnables", "ofWritersDuringRestore"].map(
+        (rule) => `src/control-plane/plan/propose/node-steps.ts ${rule}`,
+      ),
+      // Lists the steps that are only shown.
+      "src/control-plane/plan/report/outlook.ts withOutlook",
       // Propose a restore's plan in the place of the repairs, before the gate.
       "src/control-plane/plan/restore/propose.ts withSteps",
       "src/control-plane/plan/restore/propose.ts proposeWrites",
@@ -249,18 +257,14 @@ describe("source files", () => {
     ]);
   });
 
-  it("apply a rule that holds steps back only in holds/apply.ts", () => {
+  it("apply every rule that holds steps back", () => {
     const rules = planning.filter(isHoldRule).filter(({ name }) => name.startsWith("hold"));
     const usersOf = (rule: string) =>
       planning.filter(({ name, code }) => name !== rule && new RegExp(`\\b${rule}\\b`).test(code));
     const isApplied = (rule: string): boolean =>
-      usersOf(rule).some((user) => user.file === "src/control-plane/plan/holds/apply.ts" || isHoldRule(user));
-    const isCalledElsewhere = (rule: string): boolean =>
-      usersOf(rule).some((user) => user.code.includes(`${rule}(`) && user.name !== "planStage" && !isHoldRule(user));
+      usersOf(rule).some((user) => user.code.includes("withHold(") || isHoldRule(user));
     expect(rules).not.to.be.empty;
-    expect(rules.map(({ name }) => name).filter((rule) => !isApplied(rule) || isCalledElsewhere(rule))).to.deep.equal(
-      [],
-    );
+    expect(rules.map(({ name }) => name).filter((rule) => !isApplied(rule))).to.deep.equal([]);
   });
 
   it("change a node only from the repair loop, or to save a snapshot", () => {

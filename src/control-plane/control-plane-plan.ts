@@ -34,6 +34,11 @@ export function aboutNode(node: string, cause: string): Required<Pick<Blocker, "
   return { message: `node ${node}: ${cause}`, cause };
 }
 
+/** Returns the first blocker with each message. */
+export function distinctBlockers(blockers: readonly Blocker[]): readonly Blocker[] {
+  return [...Map.groupBy(blockers, ({ message }) => message).values()].flatMap((same) => same.slice(0, 1));
+}
+
 export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {
   readonly blockers: readonly Blocker[];
   /** Faults that no step can repair, such as a crash-looping pod whose manifest matches the declaration. `about` names the pod. */
@@ -47,7 +52,7 @@ export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {
   readonly outdatedFiles?: readonly Pick<LiveChange, "node" | "pod" | "setting">[];
   /** The manifests and files that are on a node and differ from the declaration. */
   readonly differences?: readonly PlannedDifference[];
-  /** The edits and reverts that follow the repairs. They are only shown, and are planned again once the repairs have ended. */
+  /** The edits and reverts that follow the repairs. Only a preview has them. A run plans them once the repairs have ended. */
   readonly laterSteps?: readonly Step[];
   /** The record of a restore that `nodes` lack. If it is undefined, theirs is removed. `isRecorded`: another node has it. */
   readonly restoreRecord?: {
@@ -65,6 +70,8 @@ export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {
     readonly foreign?: EtcdPlan["foreign"];
     /** The etcd steps in order, also listed in `steps`. Only the first may run before the nodes are observed again. */
     readonly chain: readonly EtcdStep[];
+    /** The same steps if no certificate repair held them back. A backup's files take the place of that repair. */
+    readonly chainAfterFiles: readonly EtcdStep[];
     readonly boot: BootGuard;
   };
 }
@@ -75,8 +82,8 @@ export interface PlannedDifference {
   /** The name of a pod, or the path of a file. */
   readonly subject: string;
   readonly kind: "fault" | "edit" | "working-change";
-  /** True if the plan's steps leave it as it is. */
-  readonly isKept: boolean;
+  /** With any answer but "apply", the plan's steps leave it as it is. */
+  readonly answer: "apply" | "later" | "leave" | "hold";
   /** The time since the manifest or file was last changed. */
   readonly ageSeconds: number | undefined;
 }
@@ -96,16 +103,19 @@ export function isRetried({ kind }: Finding): boolean {
   return kind === podBackOffKind;
 }
 
-/** Returns the difference that the drift reports, if any. */
-export function differenceOf<Difference extends Pick<PlannedDifference, "node" | "part" | "subject">>(
-  drift: Drift,
-  differences: readonly Difference[] = [],
-): Difference | undefined {
-  return differences.find(({ node, part, subject }) => {
-    if (drift.node !== node) return false;
-    if (drift.kind === "manifest-differs") return part === "manifest" && drift.pod === subject;
-    if (!isFileDrift(drift) || drift.kind === "file-pending" || drift.path !== subject) return false;
-    return part === (drift.kind === "file-attributes" ? "attributes" : "content");
+export function differenceKey({ node, part, subject }: Pick<PlannedDifference, "node" | "part" | "subject">): string {
+  return `${node} ${part} ${subject}`;
+}
+
+/** Returns the key of the difference that the drift reports, if any. */
+export function driftKey(drift: Drift): string | undefined {
+  const { node } = drift;
+  if (drift.kind === "manifest-differs") return differenceKey({ node, part: "manifest", subject: drift.pod });
+  if (!isFileDrift(drift) || drift.kind === "file-pending") return undefined;
+  return differenceKey({
+    node,
+    part: drift.kind === "file-attributes" ? "attributes" : "content",
+    subject: drift.path,
   });
 }
 

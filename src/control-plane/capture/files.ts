@@ -19,7 +19,7 @@ import type { ControlPlaneDeclaration } from "../declaration";
 import { declareCredentials } from "../discover/credentials";
 import { discoverFiles } from "../discover/files";
 import { moveOf } from "../plan/certificates/names";
-import { compare } from "../plan/changes/guard";
+import { compare } from "../plan/changes/live-changes";
 import type { KeyFacts } from "../plan/keys/sources";
 import { adoptAttributes } from "./attributes";
 import { objectToUpdate, rotatedOnPeers } from "./credentials";

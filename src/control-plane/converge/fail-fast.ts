@@ -6,7 +6,7 @@ import { type Finding, fault } from "../../core/finding";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { Obstacle } from "../../nodes/obstacle";
 import type { Plan } from "../control-plane-plan";
-import { defeats } from "../plan/holds/cause-rules";
+import { defeats } from "../plan/causes/defeated";
 import { subjectOf, type WaitStep } from "../step";
 
 /** The cause's text is part of the key. For a port it names the process, and another process is another fault. */

@@ -7,7 +7,7 @@ import { certificateError } from "../../etcd/certificate-error";
 import { isRetired } from "../../etcd/retired";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { defeats } from "../plan/holds/cause-rules";
+import { defeats } from "../plan/causes/defeated";
 import type { ChangeStep } from "../step";
 
 export interface EndedStep {

@@ -6,7 +6,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { NodeAccess } from "../node-access";
-import type { Progress } from "../plan/differences/order";
+import type { Progress } from "../plan/decide";
 import type { ChangeStep, WaitStep } from "../step";
 import type { TransientWait } from "./transient-waits";
 

@@ -1,9 +1,7 @@
 // Follows a run from its repairs to its edits and reverts.
 
-import type { Plan, PlannedDifference } from "../control-plane-plan";
-import { atStart, type Progress } from "../plan/differences/order";
-
-const keyOf = ({ node, part, subject }: PlannedDifference): string => `${node} ${part} ${subject}`;
+import { differenceKey, type Plan } from "../control-plane-plan";
+import { atStart, type Progress } from "../plan/decide";
 
 export class Phases {
   private current = atStart;
@@ -16,21 +14,20 @@ export class Phases {
 
   /** Returns the nodes on which this plan is the first to change a difference. It may be why their repair has failed. */
   notePlan({ differences = [] }: Plan): readonly string[] {
-    const taken = differences.filter((difference) => !difference.isKept && this.kept.delete(keyOf(difference)));
-    for (const difference of differences) if (difference.isKept) this.kept.add(keyOf(difference));
+    const taken = differences.filter((own) => own.answer === "apply" && this.kept.delete(differenceKey(own)));
+    for (const own of differences) if (own.answer !== "apply") this.kept.add(differenceKey(own));
     return taken.map(({ node }) => node);
   }
 
   /** Call this before a step of the plan runs. */
   noteStep({ differences = [] }: Plan): void {
-    if (differences.some(({ kind, isKept }) => kind !== "fault" && !isKept))
+    if (differences.some(({ kind, answer }) => kind !== "fault" && answer === "apply"))
       this.current = { ...this.current, hasBegunChanges: true };
   }
 
   /** Call this if the plan has nothing left to run. Returns true if the next plan may have more. */
-  endRepairs({ laterSteps, differences = [] }: Plan): boolean {
-    const hasMore = laterSteps !== undefined || differences.some(({ kind, isKept }) => kind === "fault" && isKept);
-    if (!hasMore || this.current.hasEndedRepairs) return false;
+  endRepairs({ differences = [] }: Plan): boolean {
+    if (this.current.hasEndedRepairs || !differences.some(({ answer }) => answer === "later")) return false;
     this.current = { ...this.current, hasEndedRepairs: true };
     return true;
   }

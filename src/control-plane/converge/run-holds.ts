@@ -1,5 +1,5 @@
 // Rules that hold a planned step, which means that the repair loop does not run it for now. Only these rules make the loop skip a step.
-// They depend on what the run has done so far. The rules that need only an observation are in plan/holds/apply.ts.
+// They depend on what the run has done so far. The rules that need only an observation are in the planner.
 
 import { isEqualJson, type JsonValue } from "../../core/json";
 import { isEtcdStep } from "../../etcd/steps";

@@ -10,7 +10,7 @@ import { isKubelet } from "../../nodes/declaration";
 import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { controlPlaneComponents } from "../../nodes/pod";
 import { slowCrashKind } from "../../nodes/previous-crash";
-import { type Blocker, type Drift, differenceOf, type Plan } from "../control-plane-plan";
+import { type Blocker, type Drift, differenceKey, driftKey, type Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { notAMember, unlistedNodes } from "../discover/left-out";
 import { rolesOf } from "../discover/roles";
@@ -75,8 +75,10 @@ function timeoutBlockers({ blockers }: Plan, last: LastPlan): readonly Blocker[]
 
 /** A plan that only keeps working changes shows no fault either. */
 function isDue({ controlPlane, observations, plan }: LastPlan): boolean {
-  const kept = plan.differences?.filter(({ kind, isKept }) => isKept && kind !== "fault");
-  const isKept = (drift: Drift): boolean => differenceOf(drift, kept) !== undefined;
+  const kept = new Set(
+    plan.differences?.filter(({ kind, answer }) => answer !== "apply" && kind !== "fault").map(differenceKey),
+  );
+  const isKept = (drift: Drift): boolean => kept.has(driftKey(drift) ?? "");
   const holdsOnlyChanges = plan.blockers.every(({ reason }) => Object.hasOwn(changeReasons, reason));
   if (plan.problems.length > 0 || !holdsOnlyChanges || !plan.drifts.every(isKept)) return false;
   const nodes = observations.filter((node) => node.kind === "observed");

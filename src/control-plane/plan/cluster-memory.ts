@@ -1,22 +1,25 @@
 // What a run knows about its cluster: the stack's state, and what the run adopts from its observations. It becomes the next state.
 
+import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import { observedViews } from "../../etcd/assessment";
-import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { recordOf, voterUrlsOf } from "../../etcd/plan/assess/cluster-identity";
 import { originToRecord, withDeclaredIdentity } from "../../etcd/plan/assess/emptied";
 import { generationsToRecord } from "../../etcd/plan/assess/own-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
+import { adoptionNotes } from "../../etcd/plan/findings";
+import { assess } from "../../etcd/plan/plan";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { recordCas } from "./certificates/replaced-cas";
 import { recordApplied } from "./changes/last-applied";
+import type { DeclaredPart } from "./facts";
 import { recordLoaded } from "./files/loaded";
 import type { RecordedState } from "./history";
-import type { DeclaredPart } from "./holds/facts";
 import { adoptAccepted } from "./propose/adoption";
+import { etcdInputOf } from "./propose/etcd";
 import { withoutRetired } from "./propose/retirement";
 import type { RestoreInput } from "./restore/request";
 
@@ -107,32 +110,34 @@ export class ClusterMemory {
   }
 
   /**
-   * Makes a plan. If the stack has no recorded etcd revision yet, this run adopts an observed revision in its place. That is the revision
-   * of the quorum or, without a quorum, the revision of a single member whose store is not empty.
+   * A single member has no peer that could confirm its data. If the stack has no revision yet, the run adopts that of a store that is
+   * not empty. Returns the note that asks the operator to check it.
    */
-  learnFrom(observations: readonly NodeObservation[], makePlan: () => Plan): Plan {
-    const plan = makePlan();
-    this.followMarks(plan);
-    if (this.known.lastRevision !== undefined || plan.etcd === undefined) return plan;
-    const { quorum } = plan.etcd.assessment;
-    if (quorum !== undefined && this.options.controlPlane.etcd !== undefined) {
-      // Record the cluster now, so that it is still recognized after a repair removes members.
-      this.known = {
-        ...this.identityOf(plan),
-        ...this.known,
-        lastRevision: quorum.revision,
-        lastClusterId: quorum.clusterId,
-        lastPeerUrls: voterUrlsOf(this.options.controlPlane.etcd, quorum),
-      };
-      return plan;
-    }
-    const lastRevision = adoptableRevision(plan.etcd.assessment, observations.map(viewOf));
-    if (lastRevision === undefined) return plan;
+  adoptRevision(readInput: () => RestoreInput): readonly Finding[] {
+    if (this.known.lastRevision !== undefined) return [];
+    const { controlPlane, observations, history } = readInput();
+    const input = etcdInputOf(controlPlane, observations, history, () => []);
+    if (input === undefined) return [];
+    const planning = assess(input);
+    const lastRevision = adoptableRevision(planning.assessment, input.views);
+    if (lastRevision === undefined) return [];
     this.known = { ...this.known, lastRevision };
-    const adopted = makePlan();
-    // Only the first plan has the note that asks the operator to check the adopted revision.
-    const notes = plan.notes.filter(({ kind }) => kind === unrecordedRevisionKind);
-    return { ...adopted, notes: [...adopted.notes, ...notes] };
+    return adoptionNotes(planning);
+  }
+
+  /** Records a cluster that has a quorum, so that it is still recognized after a repair removes members. */
+  learnFrom(plan: Plan): void {
+    this.followMarks(plan);
+    const { etcd } = this.options.controlPlane;
+    const quorum = plan.etcd?.assessment.quorum;
+    if (this.known.lastRevision !== undefined || etcd === undefined || quorum === undefined) return;
+    this.known = {
+      ...this.identityOf(plan),
+      ...this.known,
+      lastRevision: quorum.revision,
+      lastClusterId: quorum.clusterId,
+      lastPeerUrls: voterUrlsOf(etcd, quorum),
+    };
   }
 
   /** One run may replace every member, so it also recognizes the cluster by the members that have joined. */

@@ -1,35 +1,46 @@
-// The planner shared by preview, up, rehearse and drill. Every rule that adds, holds back or refuses a step is applied here,
-// so `quorate rehearse` simulates the same plan that `up` runs.
+// The planner shared by preview, up, doctor, rehearse and drill. A plan is one straight line:
+//
+//   observations -> changes -> decisions -> steps -> gate -> words
+//
+// A run has two phases, its repairs and then its edits and reverts. Each plan is for one of them.
 
 import { type Audience, allWorded } from "../../core/advice";
 import { type Consents, withAccepted } from "../../core/consent";
+import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import { planEtcd } from "../../etcd/plan/plan";
 import type { EtcdPlanInput } from "../../etcd/planning";
-import { isEtcdStep } from "../../etcd/steps";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { isForecast } from "../step";
 import { withWaitsInScope } from "./causes/known-causes";
-import { compare, guardChanges } from "./changes/guard";
+import type { Decision } from "./change";
+import { listChanges } from "./changes/list";
+import { type Comparison, compare } from "./changes/live-changes";
 import { ClusterMemory } from "./cluster-memory";
 import { consentsOf } from "./consents";
-import type { ClassifyFacts } from "./differences";
-import { atStart, hasOnlyLaterSteps, type Progress } from "./differences/order";
+import { atStart, decide, type Progress } from "./decide";
+import { type KeptPods, rememberPods } from "./differences/lost-manifests";
+import type { DeclaredPart, PassFacts } from "./facts";
+import { diffNodes } from "./files/components";
+import { confirmGate, holdRisks } from "./gate";
 import type { History, RecordedState, StoredSnapshots } from "./history";
-import { applyApprovalRules, applyScopeRules, gateThen, type Pass } from "./holds/apply";
-import type { DeclaredPart, PassFacts } from "./holds/facts";
+import { noHold, withHold } from "./hold";
 import { requestApiChecks } from "./keys/in-memory";
 import { planControlPlane } from "./propose/control-plane";
 import type { EtcdPlanner } from "./propose/etcd";
 import { checkRecovery, type RecoveryCheck, recoveryNotChecked } from "./recoverability";
 import { withNextActions } from "./report/next-actions";
+import { withOutlook } from "./report/outlook";
 import { reconcileRemedies } from "./report/remedies";
 import { reportUnobserved } from "./report/unobserved";
 import { withRestoredKeys } from "./restore/keys";
 import { withRestoreRecord } from "./restore/record";
 import type { RestoreInput } from "./restore/request";
 import { RestoreStage } from "./restore/stage";
+import { schedule } from "./schedule";
+import { inScope } from "./scope";
 import { AgreedPlan, type Agreement } from "./scope/agreed-plan";
 import { reportIgnored } from "./scope/leave-alone";
 import { narrowReports, withOwnRecords } from "./scope/partial-plans";
@@ -74,26 +85,28 @@ export interface PlannerOptions
     | undefined;
 }
 
-const emptyPlan: Plan = { drifts: [], steps: [], blockers: [], problems: [], notes: [] };
+/** What is known before anything is decided. */
+interface Round extends PassFacts {
+  readonly input: PlannerInput;
+  readonly comparison: Comparison;
+  readonly notes: readonly Finding[];
+}
 
-const narrowLaterSteps: Pass = ({ laterSteps, ...plan }, facts) =>
-  laterSteps === undefined
-    ? plan
-    : { ...plan, laterSteps: applyScopeRules({ ...plan, steps: laterSteps }, facts).steps };
+/** The plan for one phase, before and after the gate. */
+interface Phase {
+  readonly proposed: Plan;
+  readonly gated: Plan;
+  readonly refusals: Plan["blockers"];
+}
 
 /** Makes the plans of one run. */
 export class Planner {
   readonly memory: ClusterMemory;
   private lastEtcdInput: EtcdPlanInput | undefined;
   private lasting: Consents["lasting"] | undefined;
-  private observed: readonly NodeObservation[] = [];
-  private progress = atStart;
-  private readonly keptPods: ClassifyFacts["keptPods"] = new Map();
+  private keptPods: KeptPods = new Map();
   private readonly agreed: AgreedPlan;
-  private readonly restore = new RestoreStage((controlPlane, observations) =>
-    this.make({ ...this.inputFor(observations), controlPlane }),
-  );
-
+  private readonly restore = new RestoreStage();
   private readonly declared: ControlPlaneDeclaration;
 
   constructor(private options: PlannerOptions) {
@@ -109,119 +122,117 @@ export class Planner {
     return { controlPlane, observations, history, onlyNodes, declares, ...knownFields({ request }) };
   }
 
-  /** Plans from the observations of the declared nodes and of the retired nodes that have `access`. */
-  plan(seen: readonly NodeObservation[], progress: Progress = atStart): Plan {
-    this.options = { ...this.options, controlPlane: withSetAsideNodes(this.declared, seen) };
-    const observed = this.options.declares === undefined ? seen : withOwnRecords(this.options.controlPlane, seen);
-    this.progress = progress;
-    this.observed = observed;
-    // An adoption changes the recorded identity. The IDs that were printed with its own must stay valid.
-    this.lasting = this.newConsents().lasting;
-    this.memory.observe(observed, () => this.inputFor(observed));
-    const facts = this.factsFor(observed);
-    const passes: readonly Pass[] = [
-      // Propose steps.
-      this.proposeRepairs(observed),
-      reportUnobserved,
-      this.proposeRestore,
-      requestApiChecks,
-      // Keep what this resource and this run cover.
-      narrowReports,
-      applyScopeRules,
-      narrowLaterSteps,
-      // Hold the steps that have no reason, or a risk without consent. The rest cannot undo that.
-      gateThen(
-        applyApprovalRules,
-        withWaitsInScope,
-        reportIgnored,
-        reportSetAside,
-        (plan, given) => withRestoreRecord(plan, given, this.options.operator),
-        withNextActions,
-        reconcileRemedies,
-        this.wordAdvice,
-      ),
-    ];
-    const plan = passes.reduce((draft, pass) => pass(draft, facts), emptyPlan);
-    return hasOnlyLaterSteps(plan) ? this.plan(observed, { ...progress, hasEndedRepairs: true }) : plan;
+  /**
+   * Plans from the observations of the declared nodes and of the retired nodes that have `access`. Without `progress`, it is a preview,
+   * which also shows the steps that follow the repairs.
+   */
+  plan(seen: readonly NodeObservation[], progress?: Progress): Plan {
+    const round = this.observe(seen);
+    const decisions = this.decide(round, progress ?? atStart);
+    const first = this.planPhase(decisions, round);
+    const later = decisions.filter(({ answer }) => answer === "later");
+    if (later.length === 0 || progress?.hasBegunChanges) return this.word(first, round);
+    const all = decisions.map((own): Decision => (own.answer === "later" ? { ...own, answer: "apply" } : own));
+    const hasRepairs = !first.gated.steps.every(isForecast) || later.some(({ isSuspected }) => isSuspected);
+    if (!hasRepairs) return this.word(this.planPhase(all, round), round);
+    if (progress !== undefined) return this.word(first, round);
+    const gated = withOutlook(first.gated, inScope(this.schedule(all, round), round), first.proposed.steps);
+    return this.word({ ...first, gated }, round);
   }
 
-  private factsFor(observed: readonly NodeObservation[]): PassFacts {
+  private observe(seen: readonly NodeObservation[]): Round {
+    this.options = { ...this.options, controlPlane: withSetAsideNodes(this.declared, seen) };
     const { controlPlane, onlyNodes, declares, request } = this.options;
-    const { observations } = this.memory;
+    const observed = declares === undefined ? seen : withOwnRecords(controlPlane, seen);
+    // An adoption changes the recorded identity. The IDs that were printed with its own must stay valid.
+    this.lasting = this.consentsFor(observed).lasting;
+    this.memory.observe(observed, () => this.inputFor(observed));
+    const notes = this.memory.adoptRevision(() => this.inputFor(observed));
+    const [input, consents] = [this.inputFor(observed), this.consentsFor(observed)];
     return {
       controlPlane,
-      observations,
+      observations: this.memory.observations,
       declares,
       onlyNodes,
-      restore: (controlPlane.etcd?.restore ?? request) && this.inputFor(observed),
-      readHistory: () => withRestoredKeys(this.inputFor(observations).history),
-      agreed: this.agreed,
-      skipsGate: this.options.parts?.skipsGate,
-      consents: this.newConsents(),
+      restore: (controlPlane.etcd?.restore ?? request) && input,
+      readHistory: () => withRestoredKeys({ ...input.history, ...this.memory.recorded }),
+      consents,
+      input,
+      comparison: compare(controlPlane, observed, input.history.lastApplied, consents),
+      notes,
     };
   }
 
-  private newConsents(): Consents {
+  private consentsFor(observations: readonly NodeObservation[]): Consents {
     const { controlPlane, request } = this.options;
     const restore = { isCommand: request !== undefined };
-    const input = { controlPlane, observations: this.observed, history: this.memory.recorded };
+    const input = { controlPlane, observations, history: this.memory.recorded };
     return consentsOf(input, { restore, lasting: this.lasting });
   }
 
-  private proposeRepairs(observed: readonly NodeObservation[]): Pass {
-    return () => {
-      const plan = this.memory.learnFrom(observed, () => this.planUnscoped(observed));
-      return withAccepted(plan, { accepted: this.memory.recorded.adoptions ?? [] });
-    };
+  private decide({ controlPlane, comparison }: Round, progress: Progress): readonly Decision[] {
+    const { isUndo = false, request, parts } = this.options;
+    if (parts?.planner !== undefined) return [];
+    const nodes = isUndo ? [] : diffNodes(controlPlane, comparison.observations);
+    const leaves = controlPlane.repairsOnly === true ? "all" : request && "held";
+    const run = { ...progress, ...comparison, nodes, leaves, keptPods: this.keptPods } as const;
+    const decisions = decide(listChanges(comparison, nodes), run);
+    this.keptPods = rememberPods(this.keptPods, decisions, nodes);
+    return decisions;
   }
 
-  private readonly proposeRestore: Pass = (plan, { restore, consents }) =>
-    restore ? this.restore.apply(plan, restore, consents) : plan;
+  private planPhase(decisions: readonly Decision[], round: Round): Phase {
+    const scheduled = this.schedule(decisions, round);
+    this.lasting = round.consents.lasting;
+    this.memory.learnFrom(scheduled);
+    const repairs = reportUnobserved({ ...scheduled, notes: [...scheduled.notes, ...round.notes] }, round);
+    const proposed = round.restore ? this.restore.apply(repairs, round.restore, round.consents) : repairs;
+    const scoped = inScope(narrowReports(requestApiChecks(proposed, round), round), round);
+    const hold = this.options.parts?.skipsGate === true ? noHold : holdRisks(scoped, round);
+    return { proposed, gated: withHold(scoped, hold), refusals: hold.blockers ?? [] };
+  }
 
-  private readonly wordAdvice: Pass = (plan) => {
-    const { audience, onlyNodes, request } = this.options;
+  private schedule(decisions: readonly Decision[], { input, comparison, consents }: Round): Plan {
+    const { parts, isUndo, cache, onlyNodes = [] } = this.options;
+    const { controlPlane, observations, history } = input;
+    if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
+    const make = (): Plan => {
+      const plan = schedule(decisions, comparison, (target, limits) => {
+        const makeEtcdPlan: EtcdPlanner = (ofEtcd) => {
+          this.lastEtcdInput = { ...ofEtcd, ...limits };
+          return (parts?.planEtcd ?? planEtcd)({ ...ofEtcd, ...limits, consents });
+        };
+        return planControlPlane(target, observations, history, makeEtcdPlan, {
+          ...limits,
+          consents,
+          onlyNodes,
+          isUndo,
+        });
+      });
+      return withAccepted(plan, consents);
+    };
+    // With a consent, or a change that is not simply applied, a plan also depends on the run's earlier plans.
+    const hasPast = controlPlane.accept?.length || decisions.some(({ answer, repair }) => answer !== "apply" || repair);
+    return cache === undefined || hasPast ? make() : cache(this.memory.recorded, observations, make);
+  }
+
+  private word({ gated, refusals }: Phase, round: Round): Plan {
+    const { audience, onlyNodes, request, operator } = this.options;
+    const accepted = [...(this.memory.recorded.adoptions ?? []), ...round.consents.accepted];
+    const approved = withHold(withAccepted(gated, { accepted }), this.agreed.judge(gated));
+    const inRun = reportSetAside(reportIgnored(withWaitsInScope(approved, round), round), round);
+    const advised = withNextActions(confirmGate(withRestoreRecord(inRun, round, operator), gated, refusals), round);
+    const plan = confirmGate(reconcileRemedies(advised, round), gated, refusals);
     if (audience === "unknown") return plan;
     const reader = { onlyNodes, command: request && "restore", ...audience };
     const blockers = plan.blockers.map(({ cause: _cause, ...blocker }) => blocker);
     return { ...plan, blockers: allWorded(blockers, reader), notes: allWorded(plan.notes, reader) };
-  };
+  }
 
   /** Plans the outages of the cluster, with the same input and limits as the last plan. */
   checkRecovery({ etcd }: Plan): RecoveryCheck {
     if (etcd === undefined || this.lastEtcdInput === undefined) return recoveryNotChecked("etcd is not declared");
     return checkRecovery(this.lastEtcdInput, etcd.assessment, this.memory.observations);
-  }
-
-  private planUnscoped(observations: readonly NodeObservation[]): Plan {
-    const { cache } = this.options;
-    const make = (): Plan =>
-      this.make(this.inputFor(observations), (input) => {
-        this.lastEtcdInput = input;
-      });
-    // With a consent by ID or a difference that is no fault, a plan also depends on the run's earlier plans.
-    const hasPast = this.options.controlPlane.accept?.length || this.keptPods.size > 0;
-    if (cache === undefined || hasPast || this.progress.hasBegunChanges || this.progress.hasEndedRepairs) return make();
-    const cached = cache(this.memory.recorded, observations, make);
-    return cached.differences?.some(({ isKept }) => isKept || cached.steps.some(isEtcdStep)) ? make() : cached;
-  }
-
-  private make({ controlPlane, observations, history }: PlannerInput, onEtcd?: (input: EtcdPlanInput) => void): Plan {
-    const { parts, isUndo, request, onlyNodes = [] } = this.options;
-    const consents = this.newConsents();
-    const scope = { consents, onlyNodes, isUndo };
-    if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
-    const leaves = controlPlane.repairsOnly === true ? "all" : request && "held";
-    const run = isUndo === true ? undefined : ({ ...this.progress, leaves, keptPods: this.keptPods } as const);
-    const comparison = compare(controlPlane, observations, history.lastApplied, consents);
-    const plan = guardChanges(comparison, run, (allowed, limits) => {
-      const makeEtcdPlan: EtcdPlanner = (input) => {
-        onEtcd?.({ ...input, ...limits });
-        return (parts?.planEtcd ?? planEtcd)({ ...input, ...limits, consents });
-      };
-      return planControlPlane(allowed, observations, history, makeEtcdPlan, { ...limits, ...scope });
-    });
-    this.lasting = consents.lasting;
-    return withAccepted(plan, consents);
   }
 }
 

@@ -3,7 +3,7 @@
 import { advice, quorate } from "../../core/advice";
 import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
-import { type Drift, differenceOf, isRetried, type Plan } from "../control-plane-plan";
+import { type Drift, differenceKey, driftKey, isRetried, type Plan } from "../control-plane-plan";
 import { isReplacement, replacementFindings } from "../plan/certificates/replaced-ca-findings";
 import { driftFinding } from "../plan/report/drift-finding";
 import { withoutSymptomRemedies } from "../plan/report/remedies";
@@ -48,6 +48,7 @@ export function findingsOf(plan: Reported, causes: readonly Finding[] = []): rea
 }
 
 function symptomsOf({ drifts, problems, notes, differences }: Reported): readonly Finding[] {
+  const byKey = new Map(differences?.map((own) => [differenceKey(own), own]));
   const rank = (drift: Drift) => order.indexOf(drift.kind);
   const faults = drifts
     .filter((drift) => !isReplacement(drift))
@@ -57,7 +58,7 @@ function symptomsOf({ drifts, problems, notes, differences }: Reported): readonl
         return { ...driftFinding(drift), nextStep: advice`run ${quorate("doctor")} to find the cause` };
       const own = problems.find(({ where, about }) => "pod" in drift && drift.pod === about && drift.node === where);
       const nextStep = own === undefined || isRetried(own) ? {} : { nextStep: manualFixAdvice };
-      const { kind: difference, ageSeconds } = differenceOf(drift, differences) ?? {};
+      const { kind: difference, ageSeconds } = byKey.get(driftKey(drift) ?? "") ?? {};
       const age = difference === "working-change" ? ageSeconds : undefined;
       return { ...driftFinding(drift), ...knownFields({ difference, ageSeconds: age }), ...nextStep };
     });

@@ -87,7 +87,7 @@ function unreachableWriterNotes({ input: { etcd, separateWriters = [] } }: Plann
     );
 }
 
-function adoptionNotes(planning: Planning): readonly Finding[] {
+export function adoptionNotes(planning: Planning): readonly Finding[] {
   const { clusterState } = planning.assessment;
   if (clusterState.kind !== "unknown" || clusterState.reason !== "no-recorded-revision") return [];
   const text = `${clusterState.summary}; check the cluster's data before its revision is recorded`;

@@ -2,8 +2,9 @@
 // injects faults. If any simulated case fails, the plan's steps are blocked.
 
 import type { Blocker, Plan } from "../../control-plane/control-plane-plan";
-import { applyRehearsalRules } from "../../control-plane/plan/holds/apply";
+import { withHold } from "../../control-plane/plan/hold";
 import type { PlannerInput } from "../../control-plane/plan/planner";
+import { holdUnrehearsed } from "../../control-plane/plan/scope/unrehearsed";
 import { type ChangeStep, guideStep, isNodeInTitle, isWait } from "../../control-plane/step";
 import { hiddenCommands } from "../../control-plane/text/runbook";
 import { renderStep } from "../../control-plane/text/step-command";
@@ -50,7 +51,7 @@ export class Rehearsal {
     const { controlPlane } = input;
     const isDue = this.isRequested || (controlPlane.rehearse && !plan.steps.every(isWait));
     if (!isDue || this.hasPassed) return { plan };
-    if (this.refusal !== undefined) return { plan: applyRehearsalRules(plan, this.refusal) };
+    if (this.refusal !== undefined) return { plan: withHold(plan, holdUnrehearsed(plan, this.refusal)) };
     const result = await this.rehearse(input);
     const name = `control plane of ${Object.keys(controlPlane.nodes).sort().join(", ")}`;
     const summary = loadSimulator().summariseLive(name, "the plan for the observed state", result, showStep);
@@ -59,7 +60,11 @@ export class Rehearsal {
     );
     this.refusal = blockerOf(result, plan.steps[0]?.node ?? "");
     this.hasPassed = this.refusal === undefined;
-    return { plan: this.refusal === undefined ? plan : applyRehearsalRules(plan, this.refusal), summary, words };
+    return {
+      plan: this.refusal === undefined ? plan : withHold(plan, holdUnrehearsed(plan, this.refusal)),
+      summary,
+      words,
+    };
   }
 }
 

@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { converge } from "../../../src/control-plane/converge/round";
-import { applyApprovalRules } from "../../../src/control-plane/plan/holds/apply";
+import { withHold } from "../../../src/control-plane/plan/hold";
 import { plannedSteps } from "../../../src/control-plane/plan/report/planned-steps";
 import { AgreedPlan } from "../../../src/control-plane/plan/scope/agreed-plan";
 import { stepKey } from "../../../src/core/planned-step";
@@ -24,12 +24,10 @@ describe("an approved replacement of a kubeadm node", () => {
       const approved: typeof converge = (options) =>
         converge({
           ...options,
-          planner: async (...given) =>
-            applyApprovalRules(await options.planner(...given), {
-              controlPlane: given[0],
-              observations: given[1],
-              agreed,
-            }),
+          planner: async (...given) => {
+            const plan = await options.planner(...given);
+            return withHold(plan, agreed.judge(plan));
+          },
         });
       const subject = { controlPlane: cluster.controlPlane, lastRevision: 1000, converge: approved };
       const { result } = await runUp(subject, memoryWorld(cluster.world));

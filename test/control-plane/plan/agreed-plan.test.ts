@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
-import { applyApprovalRules } from "../../../src/control-plane/plan/holds/apply";
+import { withHold } from "../../../src/control-plane/plan/hold";
 import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { plannedSteps } from "../../../src/control-plane/plan/report/planned-steps";
 import { AgreedPlan, type Agreement } from "../../../src/control-plane/plan/scope/agreed-plan";
@@ -27,8 +27,7 @@ const shownOf = (plan: Plan) => {
 function runWith(agreement: Agreement | undefined) {
   const newSteps: string[] = [];
   const agreed = new AgreedPlan(agreement, (steps) => newSteps.push(...steps));
-  const scope = { controlPlane: declared, observations: [], agreed };
-  return { check: (plan: Plan) => ({ plan: applyApprovalRules(plan, scope), newSteps }) };
+  return { check: (plan: Plan) => ({ plan: withHold(plan, agreed.judge(plan)), newSteps }) };
 }
 
 describe("a plan that was shown", () => {
@@ -94,7 +93,7 @@ describe("a plan that was shown", () => {
 
   it("reports and applies new steps with --yes", () => {
     const { plan, newSteps } = runWith({ ...shownOf(one), isAgreed: false }).check(both);
-    expect(plan).to.equal(both);
+    expect(plan).to.deep.equal(both);
     expect(newSteps.join()).to.match(/^cp-1: .*kube-scheduler/);
     expect(runWith(undefined).check(both).newSteps).to.deep.equal([]);
   });

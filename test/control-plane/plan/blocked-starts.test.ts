@@ -3,7 +3,7 @@
 import { execSync } from "node:child_process";
 import { expect } from "chai";
 import { withGiveUpRefusal } from "../../../src/control-plane/converge/given-up";
-import { holdDefeated } from "../../../src/control-plane/plan/holds/cause-rules";
+import { holdDefeated } from "../../../src/control-plane/plan/causes/defeated";
 import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { findingsOf } from "../../../src/control-plane/text/findings";
 import { container, controlPlane, nowSeconds, observed } from "../../builders";
@@ -55,7 +55,7 @@ describe("an etcd pod that the runtime cannot create", () => {
   });
 
   it("is neither awaited nor reported as a failed join", () => {
-    expect(holdDefeated(planFor("runtime")).defeatedWaits).to.deep.equal(steps);
+    expect(holdDefeated(planFor("runtime")).steps).to.deep.equal(steps);
     expect(holdDefeated(planFor("etcd")).steps).to.deep.equal([]);
     expect(withGiveUpRefusal(planFor("runtime"), { etcd: {} }, { applied: [] }).blockers).to.deep.equal([]);
   });

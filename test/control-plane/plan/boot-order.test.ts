@@ -3,7 +3,8 @@
 import { expect } from "chai";
 import { converge } from "../../../src/control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../../src/control-plane/declaration";
-import { applyRehearsalRules } from "../../../src/control-plane/plan/holds/apply";
+import { withHold } from "../../../src/control-plane/plan/hold";
+import { holdUnrehearsed } from "../../../src/control-plane/plan/scope/unrehearsed";
 import { advance, type Fault, injectFault, memoryWorld } from "../../../src/simulator";
 import { planOf, runUp } from "../../../src/simulator/rehearsal/subject";
 import { etcdDeclaration, kubeadmDeclaration, kubeadmWorld } from "../../simulator/worlds";
@@ -47,7 +48,7 @@ describe("a stopped kubelet on a node with wiped etcd data", () => {
     const plan = planOf(subjectOf(etcdDeclaration({}, 1)), worldOf(1, wiped));
     expect(plan.steps.map(({ kind }) => kind)).to.include.members(["etcdPauseMember", "startService"]);
     const blocker = { reason: "rehearsal-impossible", where: "cp-0", message: "", nextStep: "" } as const;
-    expect(applyRehearsalRules(plan, blocker).steps).to.deep.equal([]);
+    expect(withHold(plan, holdUnrehearsed(plan, blocker)).steps).to.deep.equal([]);
   });
 
   it("is not started first when a caller moves the pause after it [guard: hold-until-paused]", async () => {

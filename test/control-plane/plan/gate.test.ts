@@ -1,8 +1,7 @@
 // The gate, with the real planner and with one that proposes a needless step.
 
 import { expect } from "chai";
-import { consentsOf } from "../../../src/control-plane/plan/consents";
-import { gateThen } from "../../../src/control-plane/plan/holds/apply";
+import { confirmGate } from "../../../src/control-plane/plan/gate";
 import { Planner, planOnce } from "../../../src/control-plane/plan/planner";
 import { isWait } from "../../../src/control-plane/step";
 import { mapValues } from "../../../src/core/json";
@@ -85,16 +84,9 @@ describe("the gate, behind a planner that proposes a needless step", () => {
   });
 
   it("keeps its result from the later passes [guard: bypass-gate]", () => {
-    const cluster = new FileCluster(1);
-    const { controlPlane } = cluster;
-    const plan = { ...cluster.preview(), steps: [{ node: "cp-0", ...restart }] };
-    const facts = {
-      controlPlane,
-      observations: observe(cluster),
-      consents: consentsOf({ controlPlane, observations: observe(cluster) }),
-    };
-    expect(kindsOf(gateThen((gated) => ({ ...gated, blockers: [] }))(plan, facts))).to.deep.equal(["no-reason"]);
-    expect(() => gateThen(() => plan)(plan, facts)).to.throw("after the gate");
+    const gated = planWith(new FileCluster(1), restart);
+    expect(kindsOf(confirmGate({ ...gated, blockers: [] }, gated, gated.blockers))).to.deep.equal(["no-reason"]);
+    expect(() => confirmGate({ ...gated, steps: [restart] }, gated, [])).to.throw("after the gate");
   });
 });
 

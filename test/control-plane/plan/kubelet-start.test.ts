@@ -1,7 +1,7 @@
 // The plan shows the waits that `up` makes after it starts a kubelet.
 
 import { expect } from "chai";
-import { applyUndoRules } from "../../../src/control-plane/plan/holds/apply";
+import { holdUnrelatedToUndo } from "../../../src/control-plane/plan/undo/unrelated";
 import { type Step, subjectOf } from "../../../src/control-plane/step";
 import { advance, injectFault, memoryWorld } from "../../../src/simulator";
 import { planOf, runUp } from "../../../src/simulator/rehearsal/subject";
@@ -40,7 +40,7 @@ describe("a plan that starts kubelets", () => {
   it("leaves no wait in an undo, which starts no kubelet", () => {
     const plan = planOf({ controlPlane: kubeadmDeclaration(3), lastRevision: 1000 }, stoppedKubelets());
     expect(
-      applyUndoRules(plan, { restarts: [], blockers: [], manifests: [], files: [], fileNodes: [] }).steps,
-    ).to.deep.equal([]);
+      holdUnrelatedToUndo(plan, { restarts: [], blockers: [], manifests: [], files: [], fileNodes: [] }).steps,
+    ).to.deep.equal(plan.steps);
   });
 });

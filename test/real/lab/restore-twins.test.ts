@@ -99,9 +99,11 @@ for (const isKubernetes of [true, false])
       for (const host of lab.hosts) await host.run("test ! -e /var/lib/etcd/member");
     });
 
-    it("asks about a plain snapshot on the empty nodes, because nothing shows whose it is", async () => {
+    it("asks about its own plain snapshot on the empty nodes, unless kube-system shows whose it is", async () => {
       const command = `quorate restore --snapshot ${site.user.at("production.db")} --preview-only`;
-      const [accept] = /--accept foreign-source-\w+/.exec(await site.run("production", 3, command)) ?? [];
+      const [accept = ""] =
+        /--accept foreign-source-\w+/.exec(await site.run("production", isKubernetes ? 0 : 3, command)) ?? [];
+      expect(accept === "").to.equal(isKubernetes);
       await site.run("production", 0, `${command} ${accept}`);
     });
 

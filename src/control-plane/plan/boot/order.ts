@@ -4,7 +4,6 @@
 import { isEtcdStep } from "../../../etcd/steps";
 import type { BootGuard, Plan } from "../../control-plane-plan";
 import { isForecast, isWait, type Step } from "../../step";
-import type { Hold } from "../holds/hold";
 import { mayBootMember } from "./condition";
 
 /** Checks whether the step could boot a member that must be paused first. */
@@ -24,11 +23,10 @@ export function insertPauses(steps: readonly Step[], guard: BootGuard): readonly
 }
 
 /**
- * Holds back a step that could boot etcd, if the plan no longer contains the step that pauses etcd first. The later wait steps on that
- * node are held back too, except for etcd waits.
+ * Returns the steps that could boot etcd although no step pauses it first, and the later waits on their nodes, except for etcd's own.
  */
 // guard: hold-unpaused-starts
-export function holdUnpausedStarts(plan: Plan): Hold {
+export function findUnpausedStarts(plan: Plan): readonly Step[] {
   const guard = plan.etcd?.boot;
   const paused = new Set<string>();
   // A forecast is planned again before it runs, so any earlier step that keeps the member down is enough to show it.
@@ -41,5 +39,5 @@ export function holdUnpausedStarts(plan: Plan): Hold {
     const waitsForHeld = isWait(step) && !isEtcdStep(step) && held.some(({ node }) => node === step.node);
     if (isUnpaused || waitsForHeld) held.push(step);
   }
-  return { steps: held };
+  return held;
 }

@@ -12,12 +12,13 @@ import { type Obstacle, retriedWithinSeconds } from "../../../nodes/obstacle";
 import type { NodeStep } from "../../../nodes/steps";
 import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { isWait, podOfStep, type Step, subjectOf } from "../../step";
+import { isForecast, isWait, podOfStep, type Step, subjectOf } from "../../step";
 import { insertPauses } from "../boot/order";
-import { applyCauseRules } from "../holds/apply";
-import type { ScopeFacts } from "../holds/facts";
+import type { ScopeFacts } from "../facts";
+import { withHold } from "../hold";
 import { driftFinding } from "../report/drift-finding";
 import { IgnoredParts } from "../scope/ignored-parts";
+import { holdDefeated, isDefeated } from "./defeated";
 import { planKubeletReset, planRetry } from "./kubelet-repairs";
 
 /** Returns those of a node's steps that the rules for that node allow, with their preconditions. */
@@ -59,8 +60,11 @@ export function withKnownCauses(
   if (obstacles.length + added.length === 0) return plan;
   const first = plan.etcd === undefined ? added : insertPauses(added, plan.etcd.boot);
   const steps = [...new Set([...first, ...plan.steps])];
-  const held = applyCauseRules({ ...plan, steps, obstacles });
-  return { ...held, problems: [...plan.problems, ...defeatedPods(plan, held.defeatedWaits ?? [])] };
+  const diagnosed = { ...plan, steps, obstacles };
+  const hold = holdDefeated(diagnosed);
+  const waits = steps.filter(isWait).filter((step) => !isForecast(step) && isDefeated(step, obstacles));
+  const problems = [...plan.problems, ...defeatedPods(plan, waits)];
+  return { ...withHold(diagnosed, hold), problems, ...(hold.steps.length > 0 && { defeatedWaits: waits }) };
 }
 
 /** Checks whether a step could remove the cause, or shows whether it is still there. In doubt, it could. */

@@ -32,7 +32,7 @@ export function mapPods(
   return { ...controlPlane, nodes };
 }
 
-function adoptChange(pod: JsonObject, change: LiveChange, observations: readonly NodeObservation[]): JsonObject {
+export function adoptChange(pod: JsonObject, change: LiveChange, observations: readonly NodeObservation[]): JsonObject {
   const withContainer = (edit: (container: JsonObject) => JsonObject, more: JsonObject = {}): JsonObject => {
     const containers = containersIn(pod).map((container) =>
       container.name === change.container ? edit(container) : container,

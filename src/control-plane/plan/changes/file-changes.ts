@@ -20,6 +20,7 @@ import { isUnitFile, observedFile, readerStart } from "../../../nodes/files/read
 import { type ObservedNode, observedNode } from "../../../nodes/observation";
 import { hasFailingReader } from "../../../nodes/plan/failing-readers";
 import { diffFiles, isAlteredProgram } from "../../../nodes/plan/file-drift";
+import type { Objection } from "../change";
 import { keyStatesOf, mayOverwrite } from "../keys/states";
 import { IgnoredParts } from "../scope/ignored-parts";
 import { appliedVersions, entryPath, fileFacts, isAsApplied } from "./applied-files";
@@ -34,10 +35,10 @@ export interface ReaderUpgrade {
   readonly to: string;
 }
 
-export interface HeldFile {
-  readonly node: string;
+/** An objection to a declared file. */
+interface HeldFile extends Objection {
+  readonly node: ObservedNode;
   readonly path: string;
-  readonly blocker: ChangeBlocker;
 }
 
 /** Returns the readers that have a version with which the declared file is not known to work. */
@@ -94,13 +95,13 @@ export function refuseFileReversals(comparison: Comparison): readonly HeldFile[]
       const refusal = refuseReversal(node, drift, file, comparison, damaged) ?? rewritten;
       if (refusal === undefined) return [];
       const why = refusal === rewritten ? "another program writes it" : "the declared file may no longer suit the node";
-      const blocker = comparison.consents.ask(refusal, {
+      const risk = {
         kind: "revert-file",
         where: name,
         facts: fileFacts(node, drift.path, file),
         summary: `revert ${drift.path}, although ${why}`,
-      });
-      return blocker === undefined ? [] : [{ node: name, path: drift.path, blocker }];
+      } as const;
+      return [{ node, path: drift.path, blocker: refusal, risk }];
     });
   });
 }
@@ -156,14 +157,18 @@ function refuseReversal(
 }
 
 /** Returns the held files and the rotated keys. A replaced CA or service account key is not among them: it is a fault until accepted. */
-export function findOutdatedFiles(comparison: Comparison, held = refuseFileReversals(comparison)) {
+export function findOutdatedFiles(comparison: Comparison, held: readonly Pick<HeldFile, "node" | "path">[]) {
   const { controlPlane, observations } = comparison;
   const rotated = Object.keys(controlPlane.nodes)
     .flatMap((node) => keyStatesOf(controlPlane, node, observations))
     .filter(({ entry }) => (entry.contains ?? "encryption") === "encryption")
     .filter((key) => key.state === "changed" && !mayOverwrite(key, comparison))
     .filter(({ node, path }) => !new IgnoredParts(controlPlane).hasFile(node, path));
-  return [...held, ...rotated].map(({ node, path }) => ({ node, pod: "", setting: path }));
+  return [...held.map(({ node, path }) => ({ node: node.node, path })), ...rotated].map(({ node, path }) => ({
+    node,
+    pod: "",
+    setting: path,
+  }));
 }
 
 function isPatch({ from, to }: ReaderUpgrade): boolean {

@@ -7,15 +7,19 @@ import { compareVersions, newestOf } from "../../../core/version";
 import { manifestFileName } from "../../../nodes/declaration";
 import { type VersionedImage, versionedImage, withTag } from "../../../nodes/image";
 import { imageSetting, type LastApplied, type LiveChange } from "../../../nodes/live-change";
+import type { NodeObservation } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { isPodStable } from "../../../nodes/plan/pod-stability";
+import type { ControlPlaneDeclaration } from "../../declaration";
+import { consentsOf } from "../consents";
 import { hasName, hasPodNeverWorked, hasValue } from "../differences/blamed";
 import { podDigest } from "./applied-pods";
 import { type Cluster, type FlagRule, flagRulesFor, flagValues, losesValues } from "./flag-rules";
 import { appliedVersion, wasFlagApplied, wereValuesApplied } from "./last-applied";
 import {
   isBeingUpgraded,
+  listPodContainers,
   liveContainer,
   liveImage,
   manifestPod,
@@ -29,6 +33,15 @@ export interface Comparison extends Cluster {
   readonly places: readonly PodContainer[];
   readonly applied: LastApplied | undefined;
   readonly consents: Consents;
+}
+
+export function compare(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  applied: LastApplied | undefined,
+  consents: Consents = consentsOf({ controlPlane, observations }),
+): Comparison {
+  return { controlPlane, observations, applied, consents, places: listPodContainers({ controlPlane, observations }) };
 }
 
 /** A live setting that the declared manifest would revert. */

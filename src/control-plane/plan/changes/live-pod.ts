@@ -78,6 +78,13 @@ export function manifestPod(node: ObservedNode, pod: string): JsonObject | undef
   return file && intendedPod(file.content);
 }
 
+/** Returns the Pod that stays if the declared one is held. Undefined if the node has none that the kubelet accepts. */
+export function keptPod(node: ObservedNode, pod: string): JsonObject | undefined {
+  const content = manifestOf(node, pod)?.content;
+  if (content === undefined && controlPlaneComponents.includes(pod)) return pausedPod(node, pod);
+  return content?.kind === "pod" ? content.pod : undefined;
+}
+
 /** Allows for the time that a pod takes to stop, and for the difference between the nodes' clocks. */
 const pauseSlackSeconds = 600;
 

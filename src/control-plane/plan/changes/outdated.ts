@@ -5,9 +5,9 @@ import type { LastApplied, LiveChange } from "../../../nodes/live-change";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { findOutdatedFiles } from "./file-changes";
-import { changesOf, compare } from "./guard";
-import { findReversals } from "./live-changes";
+import { unlessAccepted } from "../decide";
+import { findOutdatedFiles, refuseFileReversals } from "./file-changes";
+import { compare, findReversals } from "./live-changes";
 import { refuseReversals } from "./refusals";
 
 /** Returns the changes on the nodes that `up` would refuse to revert. `applied` holds the last applied settings, if they are known. */
@@ -17,12 +17,14 @@ export function findLiveChanges(
   applied?: LastApplied,
 ): readonly LiveChange[] {
   const comparison = compare(controlPlane, observations, applied);
-  return changesOf(refuseReversals(findReversals(comparison), comparison));
+  const objections = refuseReversals(findReversals(comparison), comparison);
+  return unlessAccepted(objections, comparison.consents).flatMap(({ change }) => change ?? []);
 }
 
 /** Returns the files that `up` would refuse to revert. */
 export function findLiveFiles(...cluster: Parameters<typeof compare>) {
-  return findOutdatedFiles(compare(...cluster));
+  const comparison = compare(...cluster);
+  return findOutdatedFiles(comparison, unlessAccepted(refuseFileReversals(comparison), comparison.consents));
 }
 
 /**

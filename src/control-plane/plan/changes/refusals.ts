@@ -8,17 +8,15 @@ import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { versionedImage } from "../../../nodes/image";
 import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
+import type { Objection } from "../change";
 import { findDataSwitch } from "./data-switch";
 import { describeDowngrade, etcdDataVersion } from "./etcd-downgrade";
 import { type Comparison, type Reversal, relatedImages, riskOf, subjectOf } from "./live-changes";
 import { isBeingUpgraded, type PodContainer } from "./live-pod";
 
-/** Why the declared manifest of a pod is not written. */
-export interface HeldManifest {
+/** An objection to the declared manifest of a pod. */
+export interface HeldManifest extends Objection {
   readonly place: PodContainer;
-  readonly blocker: ChangeBlocker;
-  /** The live change to copy into the declaration, if that would resolve the refusal. */
-  readonly change?: LiveChange;
 }
 
 const update = advice`run ${commandFor({ kind: "update-declaration" })}`;
@@ -29,21 +27,16 @@ export function refuseReversals(reversals: readonly Reversal[], comparison: Comp
     change.setting === imageSetting && downgrades.some((downgrade) => downgrade.place === place);
   const refused = reversals
     .filter((reversal) => !isDowngrade(reversal))
-    .flatMap((reversal) => {
-      const held = refuseReversal(reversal, comparison);
-      const blocker = comparison.consents.ask(held.blocker, riskOf(reversal));
-      return blocker === undefined ? [] : [{ ...held, blocker }];
-    });
+    .map((reversal) => ({ ...refuseReversal(reversal, comparison), risk: riskOf(reversal) }));
   return [...downgrades, ...refused];
 }
 
 /** The gate would refuse these manifests too. Knowing that early, the planner starts etcd as the node has it. */
-export function refuseDataSwitches({ controlPlane, places, consents }: Comparison): readonly HeldManifest[] {
+export function refuseDataSwitches({ controlPlane, places }: Comparison): readonly HeldManifest[] {
   return places.flatMap((place) => {
     const found = place.drift && findDataSwitch(controlPlane, place.node, place.declaredPod);
     // etcd's plan itself refuses a Pod that contradicts the declared member.
-    const blocker = found && !found.isOfDeclaration && consents.ask(found.refusal, found.risk);
-    return blocker ? [{ place, blocker }] : [];
+    return found && !found.isOfDeclaration ? [{ place, blocker: found.refusal, risk: found.risk }] : [];
   });
 }
 

@@ -10,8 +10,7 @@ import { observedNode, valueIn } from "../../../nodes/observation";
 import { podWait } from "../../../nodes/steps/wait-for-pod";
 import type { Plan } from "../../control-plane-plan";
 import { isAboutPod, type Step } from "../../step";
-import type { ChangeFacts } from "../holds/facts";
-import { noHold, type PlanHold } from "../holds/hold";
+import { type Hold, noHold } from "../hold";
 import { type Comparison, isWorking } from "./live-changes";
 import type { PodContainer } from "./live-pod";
 import { apiServer, declareRunning, type VersionChange, versionBlocker } from "./version-changes";
@@ -25,7 +24,7 @@ interface UnmetPrecondition {
 
 /** Holds back the later stages of a version change. Their steps are shown but not run yet, or are refused if a precondition fails. */
 // guard: hold-later-stages
-export function holdLaterStages(plan: Plan, { changes, comparison }: ChangeFacts): PlanHold {
+export function holdLaterStages(plan: Plan, changes: readonly VersionChange[], comparison: Comparison): Hold {
   const ordered = changes.filter(({ place }) => place.family === "kubernetes").sort((a, b) => stageOf(a) - stageOf(b));
   const [first] = ordered;
   if (first === undefined) return noHold;

@@ -1,13 +1,15 @@
 // Chooses what to write in place of a lost manifest. The declared one could bring back access that a working change has closed.
 
-import { type JsonObject, objectAt, objectsAt, textAt } from "../../../core/json";
+import { isJsonObject, type JsonObject, objectAt, objectsAt, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { hostOfUrl } from "../../../core/url";
+import { isManifestDrift } from "../../../nodes/drift";
 import type { LastApplied } from "../../../nodes/live-change";
 import { containersOf } from "../../../nodes/observation";
 import { podChanges } from "../../../nodes/plan/drift";
 import { isSameSetting } from "../../../nodes/plan/pod-diff";
 import { containerFlag, containersIn } from "../../../nodes/pod";
+import { type Decision, keyOf } from "../change";
 import { isPodEdited } from "../changes/applied-pods";
 import { mainContainer, manifestPod, pausedPod } from "../changes/live-pod";
 import { type FileNode, isWorking } from "../files/components";
@@ -16,14 +18,66 @@ import { hasValue } from "./blamed";
 import { type Difference, isVersionChange } from "./difference";
 import { isFatal } from "./fatal";
 import { repairPod } from "./partial-repair";
-import { isOrdinaryDrift } from "./reverts";
+import { hasOwnRule, isOrdinaryDrift } from "./reverts";
+import { withoutUnprovenEdit } from "./unproven-edits";
+
+/**
+ * "NODE POD" -> what an earlier plan of this run kept of a manifest that differed, or undefined if it kept nothing. A restore or a new
+ * member moves the manifest away, and with it the evidence of whether it worked.
+ */
+export type KeptPods = ReadonlyMap<string, JsonObject | undefined>;
+
+interface LostFacts {
+  readonly nodes: readonly FileNode[];
+  readonly applied: LastApplied | undefined;
+  readonly keptPods: KeptPods;
+}
+
+/** Gives each lost manifest its repair, if that is not the declared Pod. */
+export function withLostManifests(
+  decisions: readonly Decision[],
+  { nodes, applied, keptPods }: LostFacts,
+): readonly Decision[] {
+  const held = decisions.filter(({ part, ifDeliberate }) => part === "manifest" && ifDeliberate !== undefined);
+  return decisions.map((own) => {
+    const { at, part, subject: pod, answer, guarded } = own;
+    if (part !== "manifest" || answer !== "apply" || own.repair !== undefined || !isLost(at, pod)) return own;
+    const declared = at.declared.staticPods[pod] ?? {};
+    const earlier = keptPods.has(keyOf(own)) ? keptPods.get(keyOf(own)) : beforePause(own, applied);
+    // A peer that was down when the manifest was held may have shown since that the declared one works.
+    const isAtStake = (change: PropertyChange): boolean =>
+      !hasOwnRule(change, own, guarded) && !isOrdinaryDrift(change, own, nodes);
+    const kept = earlier && podChanges(earlier, declared).some(isAtStake) ? earlier : fromWorkingCopy(own, held, nodes);
+    const repair = withoutUnprovenEdit(at, pod, kept ?? declared, nodes, applied) ?? kept;
+    return repair === undefined ? own : { ...own, kind: "fault", repair };
+  });
+}
+
+function isLost({ drifts }: FileNode, pod: string): boolean {
+  return drifts.some((drift) => isManifestDrift(drift) && drift.pod === pod && drift.kind !== "manifest-differs");
+}
+
+/** Returns what the run's later plans must know of these decisions. */
+export function rememberPods(earlier: KeptPods, decisions: readonly Decision[], nodes: readonly FileNode[]): KeptPods {
+  const keptPods = new Map(earlier);
+  for (const at of nodes) {
+    for (const subject of Object.keys(at.declared.staticPods)) {
+      const [key, live] = [keyOf({ at, subject }), manifestPod(at.node, subject)];
+      if (live === undefined) continue;
+      const own = decisions.find((other) => other.at === at && other.subject === subject);
+      if (own?.kind === undefined || own.objections.length > 0) keptPods.delete(key);
+      else keptPods.set(key, own.ifDeliberate ? live : isJsonObject(own.repair) ? own.repair : undefined);
+    }
+  }
+  return keptPods;
+}
 
 /**
  * Returns the manifest that an interrupted run has paused, with the declared version and without the settings that are wrong for certain.
  * Nothing shows any more whether the others worked, so it goes back in place, where the next plan can tell.
  */
 // guard: revert-paused-change
-export function beforePause(difference: Difference, applied: LastApplied | undefined): JsonObject | undefined {
+function beforePause(difference: Difference, applied: LastApplied | undefined): JsonObject | undefined {
   const { at, subject: pod } = difference;
   const [paused, declared = {}] = [pausedPod(at.node, pod), at.declared.staticPods[pod]];
   if (paused === undefined || isPodEdited(applied?.[at.node.node]?.[pod], paused, declared)) return undefined;
@@ -38,7 +92,7 @@ export function beforePause(difference: Difference, applied: LastApplied | undef
  * because a mix could have conflicting flags. `held` lists the working changes that `up` does not revert.
  */
 // guard: lost-manifest-without-working-changes
-export function fromWorkingCopy(
+function fromWorkingCopy(
   difference: Difference,
   held: readonly Difference[],
   nodes: readonly FileNode[],

@@ -1,7 +1,6 @@
 // Tells ordinary drift from the working changes whose revert needs consent, and refuses those. The refusal holds that change alone.
 
 import { advice, commandFor } from "../../../core/advice";
-import type { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
 import { countText } from "../../../core/count";
 import type { PropertyChange } from "../../../core/property-diff";
@@ -10,13 +9,14 @@ import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { componentOfService } from "../../../nodes/declaration";
 import { isFileDrift } from "../../../nodes/files/drift";
 import { diffFile } from "../../../nodes/files/formats";
-import { unreadFiles } from "../../../nodes/plan/file-drift";
+import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { isSameSetting } from "../../../nodes/plan/pod-diff";
+import type { Objection } from "../change";
 import { fileFacts } from "../changes/applied-files";
 import { declaredAt } from "../files/changes";
-import { type FileNode, isWorking, memberOf } from "../files/components";
+import { type FileNode, hasUnreadFiles, isPod, isWorking, memberOf } from "../files/components";
 import { isShared } from "../gate/unproven";
-import { type Difference, describeDifference, leavesOf, listDifferences } from "./difference";
+import { type Difference, describeDifference, isVersionChange, leavesOf, listDifferences } from "./difference";
 import { lacksRights } from "./faults";
 import { isOrdinary, isTuning } from "./ordinary";
 import { keysOf } from "./setting";
@@ -39,6 +39,20 @@ export function isOrdinaryDrift(
   if (holdsForAll((component, leaf) => isOrdinary(component, leaf, others))) return true;
   const isHostsEntry = declaredAt(at, subject)?.kind === "shared";
   return (isHostsEntry || holdsForAll(isTuning)) && isProvenByPeer(change, difference, nodes);
+}
+
+/** Versions, the flags that stored data depends on, and the manifests captured from a broken cluster have rules of their own. */
+export function hasOwnRule(
+  change: PropertyChange,
+  { at, subject }: Difference,
+  guarded: readonly LiveChange[],
+): boolean {
+  const setting = change.flag ?? (change.path.endsWith(".image") ? imageSetting : undefined);
+  return (
+    isVersionChange(change) ||
+    (at.declared.unverified !== undefined && isPod(at, subject) && isWorking(at, subject)) ||
+    guarded.some((own) => own.node === at.node.node && own.pod === subject && own.setting === setting)
+  );
 }
 
 /** A declared volume comes back with the settings that need it. */
@@ -87,7 +101,7 @@ function isProvenByPeer(change: PropertyChange, difference: Difference, nodes: r
 
 function runsSameFile(peer: FileNode, change: PropertyChange, { at, subject }: Difference): boolean {
   const [own, other] = [declaredAt(at, subject), declaredAt(peer, subject)];
-  if (other === undefined || unreadFiles(peer.node, peer.declared).length > 0) return false;
+  if (other === undefined || hasUnreadFiles(peer)) return false;
   if (own?.kind === "shared" && other.kind === "shared") {
     // Open connections outlast a load balancer's address. Only a new request shows that it works.
     const isChecked = apiResultsOf(peer.node) !== undefined || !("kube-apiserver" in peer.declared.staticPods);
@@ -106,16 +120,14 @@ function runsSameFile(peer: FileNode, change: PropertyChange, { at, subject }: D
   );
 }
 
-/** Returns undefined if the operator has accepted the risk, or the program is the only truth. `differences` are one manifest or file, or all tighter modes of a node. */
+/** `differences` are one manifest or file, or all tighter modes of a node. */
 // guard: revert-working-change
 export function refuseRevert(
   differences: readonly [Difference, ...Difference[]],
   risky: readonly PropertyChange[],
-  consents: Consents,
   { isDoubtful = false, lost }: { readonly isDoubtful?: boolean; readonly lost?: string | undefined } = {},
-): ChangeBlocker | undefined {
+): Objection | undefined {
   const [{ at, part, subject, readers }] = differences;
-  if (at.controlPlane.revertWorkingChanges === true) return undefined;
   const where = at.node.node;
   const paths = differences.map((own) => own.subject);
   const what = describeDifference({ part, subject: paths.length === 1 ? subject : countText(paths.length, "file") });
@@ -139,7 +151,7 @@ export function refuseRevert(
     part === "content" && file !== undefined
       ? { kind: "revert-file", where, facts: fileFacts(at.node, subject, file), summary }
       : { kind: "revert-change", where, facts: { changed }, summary };
-  return consents.ask(refusal, risk);
+  return { blocker: refusal, risk };
 }
 
 function listText(items: readonly string[]): string {

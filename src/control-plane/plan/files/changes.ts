@@ -1,6 +1,7 @@
 // Turns a node's file drift into changes: the step for each file, the readers that must load it, and what it puts at risk.
 
 import { knownFields } from "../../../core/known-fields";
+import { memoized } from "../../../core/memoized";
 import { leaderElectedPods } from "../../../nodes/api/checks";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
@@ -50,6 +51,8 @@ export interface FileWrite {
 export interface FileChoice {
   readonly node: string;
   readonly path: string;
+  /** True if the live content stays. */
+  readonly isHeld?: true;
   /** The live text, with only its fault repaired. */
   readonly text?: string;
   readonly keepsAttributes?: true;
@@ -61,8 +64,16 @@ export interface FileChoice {
   readonly isTried?: true;
 }
 
-function choiceFor({ node }: FileNode, path: string, { fileChoices = [] }: ChangeSources): Partial<FileChoice> {
-  return Object.assign({}, ...fileChoices.filter((choice) => choice.node === node.node && choice.path === path));
+const byPlace = memoized((choices: readonly FileChoice[]) =>
+  Map.groupBy(choices, ({ node, path }) => `${node} ${path}`),
+);
+
+export function choiceFor(
+  { fileChoices }: Pick<ChangeSources, "fileChoices">,
+  node: string,
+  path: string,
+): Partial<FileChoice> {
+  return Object.assign({}, ...((fileChoices && byPlace(fileChoices).get(`${node} ${path}`)) ?? []));
 }
 
 interface ChangeSources {
@@ -79,9 +90,10 @@ export function wantedChanges(
   sources: ChangeSources,
 ): readonly FileChange[] {
   const writes = [...drifts.flatMap((drift) => writeFor(at, drift, sources) ?? []), ...sources.keyWrites];
+  const written = new Set(writes.map(({ path }) => path));
   const attributes = drifts
-    .filter((drift) => drift.kind === "file-attributes" && !writes.some(({ path }) => path === drift.path))
-    .filter(({ path }) => !choiceFor(at, path, sources).keepsAttributes)
+    .filter((drift) => drift.kind === "file-attributes" && !written.has(drift.path))
+    .filter(({ path }) => !choiceFor(sources, at.node.node, path).keepsAttributes)
     .map((drift): FileChange => {
       const { node, path, readers } = drift;
       const settings = { ...attributesOf(at, path), ...sideEffectOf(at, readers) };
@@ -150,7 +162,7 @@ function writeFor(at: FileNode, drift: FileDrift, sources: ChangeSources): FileW
     return { path, ...why, source: { kind: "text", text }, sparesWorkingReaders: true };
   }
   if (file?.kind !== "configuration" || file.content === undefined) return undefined;
-  const { text: wanted = file.content, isUntried } = choiceFor(at, path, sources);
+  const { text: wanted = file.content, isUntried } = choiceFor(sources, at.node.node, path);
   const correct = (content: string): string =>
     etcdFileContent(at.controlPlane, sources.observations, node, path, content);
   const write = { path, ...why, source: { kind: "text", text: correct(wanted) } } as const;
@@ -185,7 +197,7 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
     write.sparesWorkingReaders ??
     (file?.kind === "configuration" && runsDeclaredFiles(at.node, at.declared, reader, lastApplied));
   const loading = readers.filter((reader) => !isWorking(at, reader) || !hasContent(reader));
-  const { revert, keepsAttributes } = choiceFor(at, path, sources);
+  const { revert, keepsAttributes } = choiceFor(sources, at.node.node, path);
   const proof = revert === "risky" ? undefined : lastApplied;
   const canary = file?.kind === "configuration" ? canaryFor(at, loading, proof) : [];
   const restart = [...loading, ...driverClients(at, write, loading), ...canary];

@@ -1,6 +1,7 @@
 // Judges the components that a file change can break: services, static pods, the etcd member, and the kubelet's Node.
 
 import { lastError } from "../../../core/last-error";
+import { memoized } from "../../../core/memoized";
 import { answered } from "../../../etcd/observation";
 import { etcdRunnerKinds, podNameOf } from "../../../etcd/runners";
 import { resolveMember } from "../../../etcd/settings";
@@ -17,7 +18,8 @@ import {
   observedNode,
   valueIn,
 } from "../../../nodes/observation";
-import { effectiveServiceState, manifestOf } from "../../../nodes/plan/drift";
+import { diffNode, effectiveServiceState, manifestOf } from "../../../nodes/plan/drift";
+import { unreadFiles } from "../../../nodes/plan/file-drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { podName } from "../../../nodes/pod";
 import type { NodeStep } from "../../../nodes/steps";
@@ -61,6 +63,17 @@ export function fileNodes(
   });
 }
 
+/** Returns the same nodes with their drifts from the declaration. */
+export function diffNodes(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): readonly FileNode[] {
+  return fileNodes(controlPlane, observations, () => []).map((at) => ({
+    ...at,
+    drifts: diffNode(at.node, at.declared, controlPlane.containerStartTimeoutSeconds),
+  }));
+}
+
 export interface ComponentStatus {
   /** "failed": a service exits when it is started. "stopped": nothing shows yet that a start would fail. */
   readonly state: "working" | "starting" | "stopped" | "failed" | "unknown";
@@ -95,8 +108,13 @@ export function isPod({ declared, node }: FileNode, component: string): boolean 
   );
 }
 
+// A node may have thousands of drifts, and the rules ask these questions for each of them.
+const manifestDrifts = memoized((drifts: FileNode["drifts"]) => drifts.filter(isManifestDrift));
+
+export const hasUnreadFiles = memoized(({ node, declared }: FileNode) => unreadFiles(node, declared).length > 0);
+
 export function hasManifestDrift({ drifts }: FileNode, pod: string): boolean {
-  return drifts.some((drift) => isManifestDrift(drift) && drift.pod === pod);
+  return manifestDrifts(drifts).some((drift) => drift.pod === pod);
 }
 
 /** Returns the name of the pod or unit that runs the node's declared etcd member. */

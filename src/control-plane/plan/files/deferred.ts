@@ -1,6 +1,6 @@
 // Adds the file changes that wait for another node to a plan.
 
-import type { Plan } from "../../control-plane-plan";
+import { distinctBlockers, type Plan } from "../../control-plane-plan";
 import { isForecast, type Step } from "../../step";
 import type { FilePlans } from "./rollout";
 
@@ -14,9 +14,6 @@ export function withDeferredFiles(plan: Plan, files: FilePlans): Plan {
   const isBusy =
     !plan.steps.every(isForecast) || plan.drifts.some((drift) => drift.kind === "file-pending" && drift.isAwaited);
   const blockers = plans.flatMap((own) => [...own.blockers, ...(isBusy ? [] : own.deferred.blockers)]);
-  const distinct = blockers.filter(
-    (blocker, index) => blockers.findIndex(({ message }) => message === blocker.message) === index,
-  );
   const later = isBusy
     ? [...plans.flatMap(({ forecasts }) => forecasts), ...plans.flatMap(({ deferred }) => deferred.steps)]
     : [];
@@ -30,7 +27,7 @@ export function withDeferredFiles(plan: Plan, files: FilePlans): Plan {
   return {
     ...plan,
     steps: [...plan.steps, ...later].sort((a, b) => Number(isLast(a)) - Number(isLast(b))),
-    blockers: [...plan.blockers, ...distinct],
+    blockers: [...plan.blockers, ...distinctBlockers(blockers)],
     ...(plans.some(({ needsApiChecks }) => needsApiChecks) && { needsApiChecks: true }),
   };
 }

@@ -3,6 +3,7 @@
 import { type Advice, advice, commandFor, configKey, doing, quorate } from "../../../core/advice";
 import type { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
+import { memoized } from "../../../core/memoized";
 import { findMovedData } from "../../../etcd/plan/assess/moved-data";
 import { describeFileDrift, type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { observedFile, observedService, observedUnit, readerStart, readersOf } from "../../../nodes/files/readers";
@@ -14,6 +15,7 @@ import {
   type FileChange,
   type FileNode,
   hasLostPeers,
+  hasUnreadFiles,
   isPod,
   isWorking,
   memberOf,
@@ -156,7 +158,7 @@ export function refuseUnloadable(
         advice`declare ${configKey("etcd")}, then run ${quorate("up")}`,
       );
     const unrepaired = isWorking(at, reader) ? lostFilesOf(at, reader).find((own) => !isRepaired(own)) : undefined;
-    const input = at.drifts.filter(isMissingInput).find(({ readers }) => readers.includes(reader))?.path;
+    const input = missingInputs(at).find(({ readers }) => readers.includes(reader))?.path;
     const lost = input ?? unrepaired;
     if (lost !== undefined)
       return refuse(
@@ -231,7 +233,7 @@ export function refuseWithoutPeers(
     .filter((name) => name !== where)
     .flatMap((name) => {
       const peer = nodes.find(({ node }) => node.node === name);
-      const isSeen = peer !== undefined && unreadFiles(peer.node, peer.declared).length === 0;
+      const isSeen = peer !== undefined && !hasUnreadFiles(peer);
       const problem = isSeen ? findProblem(peer, vital, member) : "it could not be checked";
       return problem === undefined ? [] : [{ name, problem }];
     });
@@ -272,12 +274,17 @@ function isInstalled(at: FileNode, reader: string): boolean {
   return (observedService(at.node, reader) ?? version ?? startedAtSeconds) !== undefined;
 }
 
-function lostFilesOf({ declared, node }: FileNode, reader: string): readonly string[] {
-  return Object.entries(declared.files ?? {})
-    .filter(([, file]) => file.kind !== "configuration" && file.kind !== "shared" && readersOf(file).includes(reader))
+function lostFilesOf(at: FileNode, reader: string): readonly string[] {
+  return lostFiles(at).flatMap(([path, file]) => (readersOf(file).includes(reader) ? path : []));
+}
+
+const lostFiles = memoized(({ declared, node }: FileNode) =>
+  Object.entries(declared.files ?? {})
+    .filter(([, file]) => file.kind !== "configuration" && file.kind !== "shared")
     .filter(([path, file]) => {
       const live = observedFile(node, path);
       return live?.state !== "present" || live.damage !== undefined || isAlteredProgram(node, path, file);
-    })
-    .map(([path]) => path);
-}
+    }),
+);
+
+const missingInputs = memoized(({ drifts }: FileNode) => drifts.filter(isMissingInput));

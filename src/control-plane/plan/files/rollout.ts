@@ -13,7 +13,7 @@ import type { Blocker } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { IgnoredParts } from "../scope/ignored-parts";
 import { ignoredStepBlocker } from "../scope/leave-alone";
-import { declaredAt, type FileChoice, type FileWrite, readersAt, valuable, wantedChanges } from "./changes";
+import { choiceFor, declaredAt, type FileChoice, type FileWrite, readersAt, valuable, wantedChanges } from "./changes";
 import {
   affectedBy,
   type FileChange,
@@ -47,8 +47,6 @@ import { refuseMemberEntry } from "./without-restart";
 
 export interface FileLimits {
   readonly consents: Consents;
-  /** The files whose live content must not be reverted. */
-  readonly heldFiles?: readonly { readonly node: string; readonly path: string }[] | undefined;
   readonly fileChoices?: readonly FileChoice[] | undefined;
   /** The nodes selected with `--node`. Only they get a turn. */
   readonly onlyNodes?: readonly string[] | undefined;
@@ -98,7 +96,7 @@ export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFact
     .sort((a, b) => rankOf(a) - rankOf(b) || (a.node.node < b.node.node ? -1 : 1));
   const ignored = new IgnoredParts(controlPlane);
   const isManaged = (node: string, path: string): boolean =>
-    !ignored.hasFile(node, path) && !facts.heldFiles?.some((held) => held.node === node && held.path === path);
+    !ignored.hasFile(node, path) && !choiceFor(facts, node, path).isHeld;
   const scope = { isManaged, isSelected: (at: FileNode) => isSelected(at, facts), consents: facts.consents };
   const trials = facts.isUndo === true ? noTrials : planTrials(ordered, facts.lastApplied, scope);
   const candidates = ordered.map((at) => candidateOf(at, nodes, facts, trials));
@@ -135,7 +133,7 @@ interface Candidate {
 
 function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts, trials: Trials): Candidate {
   const name = at.node.node;
-  const { heldFiles = [], consents } = facts;
+  const { consents } = facts;
   // The steps of another node are dropped later, so they need no consent.
   const isAsked = isSelected(at, facts);
   const { writes = [], steps: renewals = [], drifts: keyDrifts = [] } = facts.certificates[name] ?? {};
@@ -143,7 +141,7 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
   const keyWrites = writes.filter(({ path }) => !ignored.hasFile(name, path));
   const drifts = at.drifts.filter(isFileDrift).filter((drift) => !ignored.hasDrift(drift));
   const isHeld = ({ kind, path }: FileDrift): boolean =>
-    kind !== "file-attributes" && heldFiles.some((held) => held.node === name && held.path === path);
+    kind !== "file-attributes" && choiceFor(facts, name, path).isHeld === true;
   const unheld = drifts.filter((drift) => !isHeld(drift));
   const wanted = wantedChanges(at, unheld, { ...facts, keyWrites });
   const isRepaired = (path: string) =>
@@ -192,7 +190,7 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
       awaitsRestore(at, change, nodes, facts.lastApplied) ||
       awaitsApiServers(at, change.restart, nodes),
   );
-  const risky = allowed.filter((change) => change.atRisk.length > 0 && !postponed.includes(change));
+  const risky = [...new Set(allowed).difference(new Set(postponed))].filter(({ atRisk }) => atRisk.length > 0);
   const restarts = isAsked ? [...risky, ...dueRestarts(at)] : [];
   const unmet = restarts.flatMap((change) => refuseWithoutPeers(at, change, nodes, consents) ?? []);
   const trial = { blockers: untested, notes: trials.notes.filter(({ where }) => where === name) };
@@ -266,7 +264,7 @@ function planOf(
   const lost = lostPrograms(at).filter((drift) => !new IgnoredParts(at.controlPlane).hasDrift(drift));
   const untried = fileChoices.filter(({ node, isUntried }) => node === at.node.node && isUntried);
   const member = memberOf(at) ?? "";
-  const now = allowed.filter((change) => !waiting.includes(change));
+  const now = [...new Set(allowed).difference(new Set(waiting))];
   const steps: NodeFileSteps = candidate.isUnknown
     ? { writes: [], loads: [], endings: [], forecasts: [], pending: [] }
     : planNodeFiles(at, now, (certificates[at.node.node]?.steps.length ?? 0) > 0);

@@ -18,7 +18,7 @@ import { isPodStable } from "../../../nodes/plan/pod-stability";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { Step } from "../../step";
-import type { PassFacts } from "../holds/facts";
+import type { PassFacts } from "../facts";
 import { noHistory } from "../propose/etcd";
 
 export function formerHostHazards(

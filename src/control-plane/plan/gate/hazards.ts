@@ -4,7 +4,7 @@ import type { Disturbance } from "../../../core/disturbance";
 import type { Hazard } from "../../../core/gate";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
-import type { PassFacts } from "../holds/facts";
+import type { PassFacts } from "../facts";
 
 export type Hazards = readonly Hazard<Blocker>[];
 

@@ -8,7 +8,7 @@ import { isFileDrift } from "../../../nodes/files/drift";
 import { observedNode } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import { isWait, type Step } from "../../step";
-import type { PassFacts } from "../holds/facts";
+import type { PassFacts } from "../facts";
 import { alreadyReported, type Hazards } from "./hazards";
 
 export function identityHazards(plan: Plan, facts: PassFacts): (disturbance: Disturbance, step: Step) => Hazards {

@@ -1,5 +1,6 @@
 // Passes a control plane's steps through the gate (src/core/gate.ts). A refused step takes the steps that depend on it along.
 
+import { invariantError } from "../../../core/errors";
 import { gate } from "../../../core/gate";
 import { isEtcdStep } from "../../../etcd/steps";
 import { observedNode } from "../../../nodes/observation";
@@ -7,14 +8,14 @@ import type { Plan } from "../../control-plane-plan";
 import { disturbancesOf, isWait, type Step, stepKind } from "../../step";
 import { awaitsPause } from "../boot/order";
 import { findDataSwitch } from "../changes/data-switch";
-import type { PassFacts } from "../holds/facts";
-import type { PlanHold } from "../holds/hold";
+import type { PassFacts } from "../facts";
+import type { Hold } from "../hold";
+import { awaits } from "../propose/unsafe-steps";
 import { restoreHazards } from "../restore/hazards";
 import { formerHostHazards } from "./former-hosts";
 import type { FindHazards, HazardSource } from "./hazards";
 import { identityHazards, isIdle } from "./identity";
 import { keyHazards } from "./keys";
-import { awaits } from "./node";
 import { standingOf } from "./standing";
 import { holdLoggedSecrets } from "./sudo-log";
 import { unprovenHazards } from "./unproven";
@@ -31,8 +32,17 @@ const hazardSources: readonly HazardSource[] = [
   unverifiedHazards,
 ];
 
+/** Returns the finished plan with the refusals of the gate that it has lost. @throws if it has a step that did not pass the gate. */
+export function confirmGate(finished: Plan, gated: Plan, refusals: Plan["blockers"]): Plan {
+  // guard: bypass-gate
+  if (!new Set(finished.steps).isSubsetOf(new Set(gated.steps)))
+    throw invariantError("a step was added after the gate");
+  const kept = new Set(finished.blockers.map(({ message }) => message));
+  return { ...finished, blockers: [...finished.blockers, ...refusals.filter(({ message }) => !kept.has(message))] };
+}
+
 // guard: gate
-export function holdRisks(plan: Plan, facts: PassFacts): PlanHold {
+export function holdRisks(plan: Plan, facts: PassFacts): Hold {
   const idle = plan.steps.filter((step) => isIdle(step, plan, facts));
   const logged = holdLoggedSecrets(plan, facts);
   if (plan.steps.every(isWait)) return { ...logged, steps: idle };

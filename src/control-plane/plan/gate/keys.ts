@@ -3,7 +3,7 @@
 import type { Hazard } from "../../../core/gate";
 import { mayPodRun } from "../../../nodes/plan/pod-stability";
 import type { Blocker, Plan } from "../../control-plane-plan";
-import type { ScopeFacts } from "../holds/facts";
+import type { ScopeFacts } from "../facts";
 import { keyInMemoryBlockers } from "../keys/in-memory";
 import { isNewerThan } from "../keys/loaded";
 import { type KeyState, keyStatesOf } from "../keys/states";

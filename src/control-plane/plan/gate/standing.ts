@@ -15,8 +15,8 @@ import { isBlockedByOldPod } from "../../../nodes/plan/kept-pod";
 import { isRunningManifest } from "../../../nodes/plan/pod-health";
 import type { Drift, Plan } from "../../control-plane-plan";
 import { isForecast, isTakeBack, type Step } from "../../step";
+import type { ScopeFacts } from "../facts";
 import { type FileNode, hasLostPeers, isWorking, memberOf, runsPods, statusOf } from "../files/components";
-import type { ScopeFacts } from "../holds/facts";
 
 type State = Standing<never>;
 type Reason = State["reason"];

@@ -17,8 +17,8 @@ import {
 import { aboutNode, type Blocker, type Plan } from "../../control-plane-plan";
 import { movesSecret } from "../../secret-steps";
 import { type Step, stepKind } from "../../step";
-import type { PassFacts } from "../holds/facts";
-import type { PlanHold } from "../holds/hold";
+import type { PassFacts } from "../facts";
+import type { Hold } from "../hold";
 
 interface LoggedNode {
   readonly node: string;
@@ -41,7 +41,7 @@ export function findLoggedNodes(
 
 /** Holds the steps that would move a secret through a log. */
 // guard: plan-secret-in-sudo-log
-export function holdLoggedSecrets({ steps }: Plan, { observations, consents }: PassFacts): PlanHold {
+export function holdLoggedSecrets({ steps }: Plan, { observations, consents }: PassFacts): Hold {
   const held: Step[] = [];
   const blockers: Blocker[] = [];
   const notes: Finding[] = [];

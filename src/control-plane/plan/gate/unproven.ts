@@ -11,7 +11,7 @@ import { isSameSetting } from "../../../nodes/plan/pod-diff";
 import { isPodRunning, mayPodRun } from "../../../nodes/plan/pod-stability";
 import { aboutNode, type Blocker, type Plan } from "../../control-plane-plan";
 import { isAboutPod, type Step } from "../../step";
-import type { ScopeFacts } from "../holds/facts";
+import type { ScopeFacts } from "../facts";
 import type { FindHazards } from "./hazards";
 import { incarnationOf } from "./standing";
 

@@ -8,7 +8,7 @@ import { mayPodRun } from "../../../nodes/plan/pod-stability";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import { isAboutPod, type Step } from "../../step";
 import { flaggedPath } from "../certificates/declared-credentials";
-import type { ScopeFacts } from "../holds/facts";
+import type { ScopeFacts } from "../facts";
 import type { FindHazards } from "./hazards";
 import { incarnationOf } from "./standing";
 

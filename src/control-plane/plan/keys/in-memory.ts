@@ -5,7 +5,7 @@ import { lacksEncryption } from "../../../nodes/encryption";
 import { containersOf, observedNode, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { aboutNode, type Blocker, type Plan } from "../../control-plane-plan";
-import type { PassFacts } from "../holds/facts";
+import type { PassFacts } from "../facts";
 import { isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded";
 import { mayRollBackEncryption } from "./replaced-secrets";
 import type { KeyFacts } from "./sources";

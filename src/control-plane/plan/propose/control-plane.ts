@@ -1,7 +1,6 @@
 // Plans the entire control plane from one observation of every node. The planner is pure: the same observations always give the
 // same plan.
 
-import type { Consents } from "../../../core/consent";
 import { type Finding, fault } from "../../../core/finding";
 import { mapValues } from "../../../core/json";
 import type { NodeDeclaration } from "../../../nodes/declaration";
@@ -30,7 +29,6 @@ import { findMissingInputs, isMissingInput, missingInputBlocker } from "../files
 import { type FileLimits, type NodeFilePlan, planFiles } from "../files/rollout";
 import { type MountPlan, planMounts } from "../files/stale-mounts";
 import type { History } from "../history";
-import { applyLockRules, applyNodeRules, applyQuorumRules, applyRenewalRules } from "../holds/apply";
 import { moveBlockers } from "../machines/moved-machine";
 import { checkNewMachine, type NewMachine, nameBlockers } from "../machines/new-machine";
 import {
@@ -42,9 +40,10 @@ import {
 } from "../machines/node-blockers";
 import { resetBlockers } from "../machines/reset-node";
 import { IgnoredParts } from "../scope/ignored-parts";
-import { afterRenewal, type EtcdGuard, type EtcdPlanner, guardEtcd, joinEtcd, noHistory, unreadyNodes } from "./etcd";
+import { chainWithout, type EtcdGuard, type EtcdPlanner, guardEtcd, joinEtcd, noHistory, waitForNodes } from "./etcd";
 import { revivesKubelet } from "./harmless-steps";
 import { checkMemberUnit } from "./member-unit";
+import { admitSteps } from "./node-steps";
 import { retiredClientNotes, withoutRetired } from "./retirement";
 import { undeclaredEtcdNotes } from "./undeclared-etcd";
 import { unsafeStartBlockers, withUnsafeStarts } from "./unsafe-starts";
@@ -108,12 +107,9 @@ export function planControlPlane(
       ...moveBlockers(controlPlane, node, fullGuard?.plan.assessment, observations, fileLimits.consents),
     ];
   });
-  const refused = Object.keys(renewals).filter(
-    (node) =>
-      renewals[node]?.isMemberRefused === true ||
-      files[node]?.holdsEtcd === true ||
-      machineBlockers[node]?.[0] !== undefined,
-  );
+  const isUnready = (node: string): boolean =>
+    files[node]?.holdsEtcd === true || machineBlockers[node]?.[0] !== undefined;
+  const refused = Object.keys(renewals).filter((node) => isUnready(node) || renewals[node]?.isMemberRefused === true);
   const guard = fullGuard && waitForNodes(fullGuard, refused);
   const plans = Object.entries(controlPlane.nodes)
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -133,7 +129,6 @@ export function planControlPlane(
           machineBlockers: machineBlockers[name] ?? [],
         },
         guard,
-        fileLimits.consents,
       ),
     );
   const steps = [...plans].sort(bySafety).flatMap(({ steps }) => steps);
@@ -157,16 +152,10 @@ export function planControlPlane(
       withKnownCauses(made, controlPlane, observations, (name) => plans.find(({ node }) => node === name)?.admit),
       files,
     );
-  if (guard === undefined)
+  if (fullGuard === undefined || guard === undefined)
     return diagnosed({ ...plan, notes: [...plan.notes, ...undeclaredEtcdNotes(controlPlane, observations, plan)] });
-  const chain = applyLockRules(guard.plan.steps, { etcd: guard.etcd, blockers: plan.blockers }).steps;
-  const joined = diagnosed(applyQuorumRules(joinEtcd(plan, guard, chain)));
+  const joined = diagnosed(joinEtcd(plan, guard, chainWithout(fullGuard, refused.filter(isUnready))));
   return withUnsafeStarts(joined, unsafeStartBlockers(controlPlane, observations));
-}
-
-function waitForNodes(guard: EtcdGuard, nodes: readonly string[]): EtcdGuard {
-  const unready = unreadyNodes(guard, nodes);
-  return afterRenewal(guard, unready, applyRenewalRules(guard.plan.steps, unready).steps);
 }
 
 interface NodeAssessment {
@@ -187,7 +176,6 @@ function planOne(
   observation: NodeObservation | undefined,
   { drifts, unitNotes, renewal, files, mounts, machine, machineBlockers }: NodeAssessment,
   guard: EtcdGuard | undefined,
-  consents: Consents,
 ): NodePlan {
   if (observation === undefined || observation.kind === "unreachable") {
     const blockers = [unreachableBlocker(name, observation)];
@@ -225,14 +213,14 @@ function planOne(
   ];
   const keptRunning = [...(files?.keptRunning ?? []), ...inputs.flatMap(({ readers }) => readers)];
   const [{ canBootEtcd }, rolloutPods] = [pause, files?.pods ?? []];
-  const facts = { observation, machineBlockers, keptRunning, consents, canBootEtcd, rolloutPods, guard };
-  const allowed = applyNodeRules(wanted, facts);
+  const facts = { observation, machineBlockers, keptRunning, canBootEtcd, rolloutPods, guard };
+  const allowed = admitSteps(wanted, facts);
   const guarded = (step: NodeStep) =>
     withBootCondition(step, observation, controlPlane.manifestDirectory, guard?.etcd.runner);
   const steps = allowed.steps.map(guarded);
   return {
     node: name,
-    admit: (more) => (pause.canBootEtcd ? applyNodeRules(more, facts).steps.map(guarded) : []),
+    admit: (more) => (pause.canBootEtcd ? admitSteps(more, facts).steps.map(guarded) : []),
     drifts: [...(renewal?.drifts ?? []), ...drifts, ...pending, ...(mounts?.drifts ?? [])],
     steps,
     blockers: [...blockers, ...(renewal?.blockers ?? []), ...(mounts?.blockers ?? []), ...allowed.blockers],

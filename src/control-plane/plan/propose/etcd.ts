@@ -19,6 +19,7 @@ import { viewOf } from "../../../etcd/plan/assess/views";
 import { planEtcd } from "../../../etcd/plan/plan";
 import type { EtcdPlanInput } from "../../../etcd/planning";
 import { podNameOf } from "../../../etcd/runners";
+import type { EtcdStep } from "../../../etcd/steps";
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../../../nodes/drift";
 import { stepObstacles } from "../../../nodes/host-obstacles";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
@@ -66,36 +67,42 @@ export function guardEtcd(
   return { etcd: input.etcd, plan: makePlan(input), observations, renewed: [], covers: (node) => covered.has(node) };
 }
 
-/** The nodes that are waiting for new certificates, or whose identity has not been verified against the declaration. */
-export interface UnreadyNodes {
-  readonly nodes: readonly string[];
-  /**
-   * The etcd members of these nodes. Set only if etcd has quorum and none of these members has joined yet. In that case, the etcd steps
-   * can run up to the first step that concerns one of these members.
-   */
-  readonly joining: readonly AssessedMember[] | undefined;
-}
-
-export function unreadyNodes({ plan }: EtcdGuard, nodes: readonly string[]): UnreadyNodes {
+/** Returns the members of these nodes, if etcd has a quorum and none of them has joined yet. */
+function joiningMembers({ plan }: EtcdGuard, nodes: readonly string[]): readonly AssessedMember[] | undefined {
   const { quorum, members } = plan.assessment;
   const waiting = members.filter(({ node }) => nodes.includes(node));
   const areJoining = quorum !== undefined && waiting.length > 0 && waiting.every(({ entry }) => entry === undefined);
-  return { nodes, joining: areJoining ? waiting : undefined };
+  return areJoining ? waiting : undefined;
 }
 
 /**
- * Returns the guard with its chain reduced to `steps`. Also drops the blockers and notes that may no longer be true once the unready
- * nodes have their new certificates and are verified.
+ * Returns the etcd steps that can run while these nodes wait for new certificates, or are not verified as the declared machines. That
+ * is none, unless the nodes have yet to join: then it is the steps before the first that concerns one of them.
  */
-export function afterRenewal(guard: EtcdGuard, { nodes, joining }: UnreadyNodes, steps: EtcdPlan["steps"]): EtcdGuard {
+export function chainWithout(guard: EtcdGuard, unready: readonly string[]): EtcdPlan["steps"] {
+  const { steps } = guard.plan;
+  const joining = joiningMembers(guard, unready);
+  const isHeld = (step: EtcdStep): boolean =>
+    joining?.some(
+      ({ node, name }) => step.node === node || (step.kind === "etcdAddMember" && step.memberName === name),
+    ) ?? true;
+  // guard: hold-chain-for-unready-nodes
+  if (unready.length > 0 && steps.some(isHeld)) return steps.slice(0, steps.findIndex(isHeld));
+  return steps;
+}
+
+/** Shortens the chain, and drops the blockers and notes that may no longer be true once the nodes are ready. */
+export function waitForNodes(guard: EtcdGuard, nodes: readonly string[]): EtcdGuard {
   if (nodes.length === 0) return guard;
   const { plan } = guard;
+  const joining = joiningMembers(guard, nodes);
   const waiting = joining?.map(({ node }) => node) ?? nodes;
   const notes = plan.notes.filter(({ where }) => !waiting.includes(where));
   const mayBeCured = ({ reason, where }: EtcdBlocker): boolean =>
     joining === undefined ? reason !== "etcd-node-unreachable" : waiting.includes(where);
   const blockers = plan.blockers.filter((blocker) => isLasting(blocker, plan) || !mayBeCured(blocker));
   const mustHoldWriters = joining !== undefined && plan.mustHoldWriters;
+  const steps = chainWithout(guard, nodes);
   return { ...guard, renewed: nodes, plan: { ...plan, steps, blockers, notes, mustHoldWriters } };
 }
 
@@ -179,8 +186,9 @@ export function etcdInputOf(
 }
 
 /** Merges the etcd sub-plan into the plan: files and services first, then the etcd chain, then the waits for pods and processes. */
-export function joinEtcd(plan: Plan, guard: EtcdGuard, chain: EtcdPlan["steps"]): Plan {
+export function joinEtcd(plan: Plan, guard: EtcdGuard, chainAfterFiles: EtcdPlan["steps"]): Plan {
   const { assessment, blockers, drifts, notes, foreign } = guard.plan;
+  const chain = unlessLocked(guard.plan.steps, plan, guard);
   // A server that systemd or monit runs may be an API server, so such servers are started after the etcd chain.
   const isLate = (step: Step) =>
     step.kind === "enableService" ||
@@ -188,7 +196,7 @@ export function joinEtcd(plan: Plan, guard: EtcdGuard, chain: EtcdPlan["steps"])
     isWaitForServer(step) ||
     isAboutServer(step) ||
     (chain.length > 0 && needsVote(guard, plan, step));
-  const late = plan.steps.filter(isLate);
+  const late = withoutFutileWaits(plan.steps.filter(isLate), guard);
   const boot = { runner: guard.etcd.runner, pauses: guard.plan.pauses };
   return {
     drifts: [
@@ -206,8 +214,22 @@ export function joinEtcd(plan: Plan, guard: EtcdGuard, chain: EtcdPlan["steps"])
     ],
     problems: plan.problems,
     notes: [...plan.notes, ...notes],
-    etcd: { assessment, chain, boot, ...(foreign && { foreign }) },
+    etcd: { assessment, chain, chainAfterFiles, boot, ...(foreign && { foreign }) },
   };
+}
+
+/** The run that holds a member's lock may be in the middle of an etcd step. */
+function unlessLocked(chain: EtcdPlan["steps"], { blockers }: Plan, { etcd }: EtcdGuard): EtcdPlan["steps"] {
+  // guard: hold-chain-while-locked
+  if (blockers.some(({ reason, where }) => reason === "node-locked" && etcd.members[where] !== undefined)) return [];
+  return chain;
+}
+
+/** No API server can become ready without a quorum. */
+function withoutFutileWaits(steps: readonly Step[], { plan }: EtcdGuard): readonly Step[] {
+  // guard: hold-waits-without-quorum
+  if (plan.assessment.quorum === undefined) return steps.filter((step) => !isWaitForServer(step));
+  return steps;
 }
 
 /**

@@ -5,7 +5,7 @@ import { actionsOf, advice, inProject, quorate } from "../../../core/advice";
 import { type NextAction, restoreNewestBackup } from "../../../core/next-action";
 import type { Blocker, BlockerReason, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import type { PassFacts } from "../holds/facts";
+import type { PassFacts } from "../facts";
 
 type Actions = (node: string, controlPlane: ControlPlaneDeclaration) => readonly NextAction[];
 type NodeProblem = Extract<NextAction, { kind: "fix-node" }>["problem"];

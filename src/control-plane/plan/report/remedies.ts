@@ -8,7 +8,7 @@ import { isAboutData, keyCodes, unfinishedRestoreCode } from "../../../core/next
 import { observedNode, valueIn } from "../../../nodes/observation";
 import { isSudoFailure, sudoNextStep } from "../../../nodes/sudo-failure";
 import type { Blocker, Plan } from "../../control-plane-plan";
-import type { PassFacts } from "../holds/facts";
+import type { PassFacts } from "../facts";
 
 type Facts = Pick<PassFacts, "controlPlane" | "observations">;
 type Remedy = Pick<Blocker, "nextStep" | "nextActions">;

@@ -12,7 +12,7 @@ import { containersOf, isShellDenied, type NodeObservation, type ObservedNode } 
 import { isSudoFailure } from "../../../nodes/sudo-failure";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import type { PassFacts } from "../holds/facts";
+import type { PassFacts } from "../facts";
 import { needsContainers } from "../machines/node-blockers";
 import { IgnoredParts } from "../scope/ignored-parts";
 

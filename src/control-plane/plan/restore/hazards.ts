@@ -12,8 +12,8 @@ import { isListedAt } from "../../../etcd/settings";
 import { describeFileDrift } from "../../../nodes/files/drift";
 import { observedNode } from "../../../nodes/observation";
 import type { Blocker, Plan } from "../../control-plane-plan";
+import type { PassFacts } from "../facts";
 import { alreadyReported, type FindHazards, type Hazards } from "../gate/hazards";
-import type { PassFacts } from "../holds/facts";
 import { liveMemberBlocker } from "../machines/missing-members";
 import { hasRestoredData, membersInput, plansRestore, type RestoreInput } from "./request";
 

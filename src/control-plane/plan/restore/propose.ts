@@ -15,7 +15,7 @@ import { type NodeFiles, replacesLoadedKey } from "../../backup-files";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import { isFileChange, isWait, type Step } from "../../step";
 import { insertPauses } from "../boot/order";
-import { type Hold, noHold } from "../holds/hold";
+import { type Hold, noHold } from "../hold";
 import { etcdInputOf } from "../propose/etcd";
 import { checkFinalCertificates } from "./certificates";
 import { loadedKeyBlockers, mismatchBlockers, replacementBlockers } from "./keys";

@@ -4,8 +4,7 @@ import { advice, quorate } from "../../../core/advice";
 import { stepKey, stepText } from "../../../core/planned-step";
 import type { Plan } from "../../control-plane-plan";
 import { isTakeBack, isWait } from "../../step";
-import type { ScopeFacts } from "../holds/facts";
-import { noHold, type PlanHold } from "../holds/hold";
+import { type Hold, noHold } from "../hold";
 import { plannedSteps } from "../report/planned-steps";
 import { holdAllExcept } from "./limit";
 
@@ -20,12 +19,6 @@ export interface Agreement {
   readonly mask?: (text: string) => string;
   /** The operator approved these steps and no others. */
   readonly isAgreed?: boolean;
-}
-
-/** Holds back the steps that the operator did not approve. */
-// guard: hold-unapproved
-export function holdUnapproved(plan: Plan, { agreed }: ScopeFacts): PlanHold {
-  return agreed?.judge(plan) ?? noHold;
 }
 
 /** Compares each plan of a run with the preview. */
@@ -52,12 +45,13 @@ export class AgreedPlan {
    * step that the preview did not show. Later plans depend on the results of earlier steps, so they cannot be compared with the
    * preview. They are only limited to the approved nodes.
    */
-  judge(plan: Plan): PlanHold {
+  judge(plan: Plan): Hold {
     const { shown, shownNodes = [], isAgreed = false } = this.order ?? {};
     if (shown === undefined) return noHold;
     const isFirstPlan = this.state === "new";
     if (this.state !== "begun") {
       const refusal = this.compareWithPreview(plan, shown);
+      // guard: hold-unapproved
       if (refusal !== undefined) return refusal;
     }
     if (isFirstPlan || !isAgreed) return noHold;
@@ -65,7 +59,7 @@ export class AgreedPlan {
     return holdAllExcept(plan, ["", ...shownNodes, ...this.retiring], why);
   }
 
-  private compareWithPreview(plan: Plan, shown: readonly string[]): PlanHold | undefined {
+  private compareWithPreview(plan: Plan, shown: readonly string[]): Hold | undefined {
     const { digestKey, isAgreed = false, mask = String } = this.order ?? {};
     this.retiring = plan.drifts.filter(({ kind }) => kind === "etcd-retired-member").map(({ node }) => node);
     const changes = plan.steps.filter((step) => !isWait(step));

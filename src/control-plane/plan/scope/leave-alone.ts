@@ -9,15 +9,15 @@ import { describeFileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { type Blocker, type Drift, isWithoutQuorum, type Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { changesMember, guideStep, isForecast, isWait, type Step } from "../../step";
-import { holdUnpausedStarts } from "../boot/order";
-import type { ScopeFacts } from "../holds/facts";
-import { noHold, type PlanHold } from "../holds/hold";
+import { findUnpausedStarts } from "../boot/order";
+import type { ScopeFacts } from "../facts";
+import { type Hold, noHold } from "../hold";
 import { driftFinding } from "../report/drift-finding";
 import { IgnoredParts } from "./ignored-parts";
 
 /** Holds back the steps for ignored parts, and the steps that depend on them. Refuses if another repair cannot finish without them. */
 // guard: hold-ignored
-export function holdIgnored(plan: Plan, { controlPlane }: ScopeFacts): PlanHold {
+export function holdIgnored(plan: Plan, { controlPlane }: ScopeFacts): Hold {
   const ignored = new IgnoredParts(controlPlane);
   if (ignored.isEmpty) return noHold;
   const own = plan.steps.filter((step) => ignored.hasStep(step));
@@ -32,7 +32,7 @@ export function holdIgnored(plan: Plan, { controlPlane }: ScopeFacts): PlanHold 
     ...plan.steps.filter((step) => stalled.includes(step.node) && concernsItsNode(step)),
     ...(holdsChain ? [...chain, ...plan.steps.filter((step) => needsChain(step, chain, plan))] : []),
   ]);
-  const unpaused = holdUnpausedStarts({ ...plan, steps: plan.steps.filter((step) => !direct.has(step)) }).steps;
+  const unpaused = findUnpausedStarts({ ...plan, steps: plan.steps.filter((step) => !direct.has(step)) });
   const steps = [...direct, ...unpaused];
   const needed = own.find((step) => !isWait(step)) ?? steps[0];
   if (needed === undefined) return noHold;

@@ -5,12 +5,12 @@ import { note } from "../../../core/finding";
 import { etcdStepKind, isEtcdStep } from "../../../etcd/steps";
 import type { Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
-import type { ScopeFacts } from "../holds/facts";
-import { noHold, type PlanHold } from "../holds/hold";
+import type { ScopeFacts } from "../facts";
+import { type Hold, noHold } from "../hold";
 
 /** Holds back the steps on the nodes that `--node` does not select. */
 // guard: hold-other-nodes
-export function holdOtherNodes(plan: Plan, { onlyNodes = [] }: ScopeFacts): PlanHold {
+export function holdOtherNodes(plan: Plan, { onlyNodes = [] }: ScopeFacts): Hold {
   return onlyNodes.length === 0 ? noHold : holdAllExcept(plan, onlyNodes, "not selected with --node");
 }
 
@@ -21,7 +21,7 @@ export function holdOtherNodes(plan: Plan, { onlyNodes = [] }: ScopeFacts): Plan
  * an API server may need a restored etcd.
  */
 // guard: hold-nodes-out-of-scope
-export function holdAllExcept(plan: Plan, nodes: readonly string[], because: string): PlanHold {
+export function holdAllExcept(plan: Plan, nodes: readonly string[], because: string): Hold {
   const keepsEtcd =
     plan.drifts.every((drift) => !drift.kind.startsWith("etcd-") || nodes.includes(drift.node)) &&
     plan.steps.every(

@@ -4,9 +4,9 @@ import { advice, quorate } from "../../../core/advice";
 import { type NodeObservation, seen, valueIn } from "../../../nodes/observation";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
+import type { ScopeFacts } from "../facts";
 import { manifestPathOf } from "../files/manifests";
-import type { ScopeFacts } from "../holds/facts";
-import { type Hold, noHold } from "../holds/hold";
+import { type Hold, noHold } from "../hold";
 
 /** Holds back the steps that are outside the resource's scope. */
 // guard: hold-undeclared

@@ -5,7 +5,7 @@ import { quoteWord } from "../../../core/quote";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import type { ScopeFacts } from "../holds/facts";
+import type { ScopeFacts } from "../facts";
 
 export function withSetAsideNodes(
   controlPlane: ControlPlaneDeclaration,

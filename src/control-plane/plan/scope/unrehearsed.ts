@@ -3,7 +3,7 @@
 import { isEtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
-import type { Hold } from "../holds/hold";
+import type { Hold } from "../hold";
 
 /** Holds all steps if the rehearsal failed. If it could not run, holds only the etcd steps, so files and services are still repaired. */
 // guard: hold-unrehearsed

@@ -16,13 +16,14 @@ import type { Blocker, Drift, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { isFileChange, isForecast, type Step } from "../../step";
 import type { History } from "../history";
-import { applyUndoRules } from "../holds/apply";
+import { withHold } from "../hold";
 import { planOnce } from "../planner";
 import { noHistory } from "../propose/etcd";
 import { IgnoredParts } from "../scope/ignored-parts";
 import { describeMemberMismatch, limitToRestarts } from "./etcd";
 import { type EarlierFile, isOfMember, undoFileBlocker } from "./file-checks";
 import { concernsFiles, filesWith, ignoringOtherFiles, isAmong, refuseOnNode, withEarlierFiles } from "./files";
+import { holdUnrelatedToUndo } from "./unrelated";
 
 /** A manifest file that a run replaced. The file belongs to a declared pod. */
 export interface ReplacedManifest {
@@ -144,16 +145,14 @@ export function planUndo(
   );
   const etcdNodes = [...pending.filter(({ pod }) => pod === etcdPodOf(earlier)), ...ofEtcd].map(({ node }) => node);
   const { chain, blockers } = limitToRestarts(plan, etcdNodes);
-  const allowed = applyUndoRules(
-    { ...plan, blockers: plan.blockers.map(withUndoAdvice) },
-    {
-      restarts: chain,
-      blockers: [...blockers, ...changed],
-      manifests,
-      files: unverified,
-      fileNodes: files.map(({ node }) => node),
-    },
-  );
+  const hold = holdUnrelatedToUndo(plan, {
+    restarts: chain,
+    blockers: [...blockers, ...changed],
+    manifests,
+    files: unverified,
+    fileNodes: files.map(({ node }) => node),
+  });
+  const allowed = withHold({ ...plan, blockers: plan.blockers.map(withUndoAdvice) }, hold);
   const steps = allowed.steps.map((step): Step => {
     if (isFileChange(step) && "path" in step && isAmong(unwritten, step))
       return { ...step, reason: "reverting it to its earlier state", ...("problem" in step && { problem: undefined }) };

@@ -2,8 +2,7 @@
 
 import { expect } from "chai";
 import { updateDeclaration } from "../../../../src/control-plane/capture/declaration";
-import { findOutdatedFiles } from "../../../../src/control-plane/plan/changes/file-changes";
-import { compare } from "../../../../src/control-plane/plan/changes/guard";
+import { findLiveFiles } from "../../../../src/control-plane/plan/changes/outdated";
 import { followsMembers } from "../../../../src/control-plane/plan/changes/member-references";
 import { mapStrings } from "../../../../src/core/json";
 import { fileAt } from "../../../../src/nodes/world/disk";
@@ -89,7 +88,7 @@ describe("declared files and deliberate change", function () {
       site.inject(...faults);
       const seen = structuredClone(observeNode(site.world, node, site.controlPlane));
       for (const reader of seen.files.value.readers) reader.version = undefined;
-      return findOutdatedFiles(compare(site.controlPlane, [seen], site.recorded.lastApplied));
+      return findLiveFiles(site.controlPlane, [seen], site.recorded.lastApplied);
     };
     expect(outdatedAfter(setPods(20), restart)).to.deep.equal([{ node, pod: "", setting: path }]);
     expect(outdatedAfter(remove)).to.deep.equal([]);

@@ -154,7 +154,7 @@ describe("rolling out a declared file", function () {
     expect((await cluster.accepting().up()).steps).to.deep.equal(rollout("cp-1"));
   });
 
-  it("does not load a written file if a peer has failed since [guard: restart-before-files, node-gate]", async () => {
+  it("does not load a written file if a peer has failed since [guard: restart-before-files, unsafe-node-steps]", async () => {
     const cluster = new FileCluster(3).applied().edit(config, "110", "120");
     let hasWritten = false;
     await cluster.up({ onEvent: ({ kind }) => (hasWritten ||= kind === "step-ended"), isCancelled: () => hasWritten });

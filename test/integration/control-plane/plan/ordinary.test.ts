@@ -33,8 +33,10 @@ describe("a setting that was changed on a node", function () {
   function verdictAfter(...faults): string {
     const changed = Object.assign(new Site(1), site, { world: advance(faults.reduce(injectFault, site.world), 120) });
     const { differences = [], blockers } = changed.preview();
-    const [{ kind, isKept } = {}] = differences;
-    return kind === undefined || (isKept && blockers.length > 0) || (kind !== "fault" && blockers.length > 0)
+    const [{ kind, answer } = {}] = differences;
+    return kind === undefined ||
+      (answer !== "apply" && blockers.length > 0) ||
+      (kind !== "fault" && blockers.length > 0)
       ? "asks"
       : kind;
   }

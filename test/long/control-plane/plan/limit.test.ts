@@ -2,8 +2,8 @@
 
 import { expect } from "chai";
 import type { Plan } from "../../../../src/control-plane/control-plane-plan";
-import { applyScopeRules } from "../../../../src/control-plane/plan/holds/apply";
 import { planControlPlane } from "../../../../src/control-plane/plan/propose/control-plane";
+import { inScope } from "../../../../src/control-plane/plan/scope";
 import { advance, type Fault, injectFault, observeNode } from "../../../../src/simulator";
 import { rehearse } from "../../../../src/simulator/rehearsal/node-rehearsal";
 import { setUpScenario } from "../../../../src/simulator/rehearsal/scenario-subject";
@@ -12,7 +12,7 @@ import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../../simul
 import { expectWording } from "../../../wording";
 
 const limitPlan = (plan: Plan, onlyNodes: readonly string[]) =>
-  applyScopeRules(plan, { controlPlane: etcdDeclaration(), observations: [], onlyNodes });
+  inScope(plan, { controlPlane: etcdDeclaration(), observations: [], onlyNodes });
 
 /** Returns the full plan for three nodes with these faults, and the plan limited to `nodes`. */
 function limited(faults: readonly Fault[], nodes: readonly string[]): { readonly full: Plan; readonly part: Plan } {

@@ -1,4 +1,4 @@
-// The rules that hold back the steps of one node. To hold a step is to remove it from the current plan. apply.ts defines the rules' order.
+// Selects the steps that may run on one node now.
 
 import { etcdRunnerKinds, podNameOf } from "../../../etcd/runners";
 import { resolveMember, writersOf } from "../../../etcd/settings";
@@ -7,8 +7,8 @@ import { valueIn } from "../../../nodes/observation";
 import { canBootEtcdMember } from "../../../nodes/plan/steps";
 import type { NodeStep } from "../../../nodes/steps";
 import type { Blocker } from "../../control-plane-plan";
-import type { NodeHazardFacts } from "../gate/node";
-import { type Hold, noHold } from "./hold";
+import type { Step } from "../../step";
+import { findUnsafeSteps, type NodeHazardFacts } from "./unsafe-steps";
 
 interface NodeFacts extends NodeHazardFacts {
   /** Reasons to doubt that this is the declared machine, or that it is ready. */
@@ -17,48 +17,59 @@ interface NodeFacts extends NodeHazardFacts {
   readonly rolloutPods?: readonly string[];
 }
 
-/** Holds all steps while another operator's script runs on the node. */
-// guard: hold-locked-node
-export function holdLockedNode(steps: readonly NodeStep[], { observation }: NodeFacts): Hold {
-  return valueIn(observation.host)?.lock === undefined ? noHold : { steps };
+export function admitSteps(
+  proposed: readonly NodeStep[],
+  facts: NodeFacts,
+): { readonly steps: readonly NodeStep[]; readonly blockers: readonly Blocker[] } {
+  const nothing = { steps: [], blockers: [] };
+  // guard: hold-locked-node
+  if (valueIn(facts.observation.host)?.lock !== undefined) return nothing;
+  // guard: hold-unverified-machine
+  if (facts.machineBlockers.length > 0) return nothing;
+  const rules = [ofRollout, ofEtcdPlan, unsafeEnables, ofWritersDuringRestore];
+  const own = without(
+    proposed,
+    rules.flatMap((rule) => rule(proposed, facts)),
+  );
+  const unsafe = findUnsafeSteps(own, facts);
+  const safe = without(own, unsafe.steps);
+  return { steps: without(safe, secondStarts(safe)), blockers: unsafe.blockers ?? [] };
 }
 
-/** Holds all steps until the machine is verified as the declared one. */
-// guard: hold-unverified-machine
-export function holdUnverifiedMachine(steps: readonly NodeStep[], { machineBlockers }: NodeFacts): Hold {
-  return machineBlockers.length === 0 ? noHold : { steps };
+function without(steps: readonly NodeStep[], held: readonly Step[]): readonly NodeStep[] {
+  return [...new Set(steps).difference(new Set(held))];
 }
 
 /**
- * Holds a step that starts a service, if a certificate renewal restarts that service anyway. If the service were started before the
+ * Returns the steps that start a service, if a certificate renewal restarts that service anyway. If the service were started before the
  * renewal, it would use the old certificate and fail to authenticate. But a renewal cannot start a masked unit, so it waits for the unmasking.
  */
 // guard: hold-second-start
-export function holdSecondStart(steps: readonly NodeStep[]): Hold {
+function secondStarts(steps: readonly NodeStep[]): readonly NodeStep[] {
   const restarted = steps.flatMap((step) => (step.kind === "renewCertificates" ? (step.restarted?.service ?? []) : []));
   const isSecondStart = (step: NodeStep) =>
     (step.kind === "startService" || step.kind === "restartService") && restarted.includes(step.service);
   const starts = steps.filter(isSecondStart);
-  if (!starts.some((step) => "unmasks" in step)) return { steps: starts };
-  return { steps: steps.filter((step) => step.kind === "renewCertificates" && step.restarted !== undefined) };
+  if (!starts.some((step) => "unmasks" in step)) return starts;
+  return steps.filter((step) => step.kind === "renewCertificates" && step.restarted !== undefined);
 }
 
-/** Holds the plain write of a manifest that belongs to the rollout, and its wait unless the rollout writes it now. */
+/** Returns the plain write of a manifest that belongs to the rollout, and its wait unless the rollout writes it now. */
 // guard: hold-rollout-manifests
-export function holdRolloutManifests(steps: readonly NodeStep[], { rolloutPods = [] }: NodeFacts): Hold {
+function ofRollout(steps: readonly NodeStep[], { rolloutPods = [] }: NodeFacts): readonly NodeStep[] {
   const isWritten = (pod: string) =>
     steps.some((step) => step.kind === "writeManifest" && step.pod === pod && step.record?.state === "pending");
   const isHeld = (step: NodeStep): boolean => {
     if (step.kind === "waitForPod") return rolloutPods.includes(step.pod) && !isWritten(step.pod);
     return step.kind === "writeManifest" && rolloutPods.includes(step.pod) && !step.record && !step.takesBack;
   };
-  return { steps: steps.filter(isHeld) };
+  return steps.filter(isHeld);
 }
 
-/** Holds the steps for etcd's own manifest and service. Only the etcd planner's steps may write or start those. */
+/** Returns the steps for etcd's own manifest and service. Only the etcd planner's steps may write or start those. */
 // guard: hold-etcd-owned-steps
-export function holdEtcdOwnedSteps(steps: readonly NodeStep[], { guard, observation }: NodeFacts): Hold {
-  if (guard === undefined) return noHold;
+function ofEtcdPlan(steps: readonly NodeStep[], { guard, observation }: NodeFacts): readonly NodeStep[] {
+  if (guard === undefined) return [];
   const { runner } = resolveMember(guard.etcd, observation.node) ?? guard.etcd;
   const isOwnedByEtcd = (step: NodeStep) => {
     if (step.kind === "writeManifest") return isEtcdPod(step.manifest);
@@ -66,15 +77,18 @@ export function holdEtcdOwnedSteps(steps: readonly NodeStep[], { guard, observat
     if ("service" in step) return etcdRunnerKinds[runner.kind].isMember(runner, step.service);
     return step.kind === "waitForPod" && step.pod === podNameOf(runner) && guard.plan.steps.length > 0;
   };
-  return { steps: steps.filter(isOwnedByEtcd) };
+  return steps.filter(isOwnedByEtcd);
 }
 
 /**
- * Holds a step that enables a service, if the next boot would then start an etcd member that must not start. A pause of etcd's own unit
+ * Returns the steps that enable a service, if the next boot would then start an etcd member that must not start. A pause of etcd's own unit
  * does not outlast a reboot, so that unit is enabled only while its member is a healthy voter.
  */
 // guard: hold-unsafe-enables
-export function holdUnsafeEnables(steps: readonly NodeStep[], { canBootEtcd, guard, observation }: NodeFacts): Hold {
+function unsafeEnables(
+  steps: readonly NodeStep[],
+  { canBootEtcd, guard, observation }: NodeFacts,
+): readonly NodeStep[] {
   const { node } = observation;
   const mayBoot = canBootEtcd && guard?.plan.pauses[node] === undefined && guard?.plan.mustHoldWriters !== true;
   const isVoting = guard?.plan.assessment.members.find((member) => member.node === node)?.state === "voting";
@@ -87,17 +101,17 @@ export function holdUnsafeEnables(steps: readonly NodeStep[], { canBootEtcd, gua
     }
     return !mayBoot && canBootEtcdMember(service);
   };
-  return { steps: steps.filter((step) => step.kind === "enableService" && isUnsafe(step.service)) };
+  return steps.filter((step) => step.kind === "enableService" && isUnsafe(step.service));
 }
 
-/** Holds the steps for the API servers (etcd's clients, called writers here) while a lost cluster is rebuilt. */
+/** Returns the steps for the API servers (etcd's clients, called writers here) while a lost cluster is rebuilt. */
 // guard: hold-writers-during-restore
-export function holdWritersDuringRestore(steps: readonly NodeStep[], { guard }: NodeFacts): Hold {
-  if (guard?.plan.mustHoldWriters !== true) return noHold;
+function ofWritersDuringRestore(steps: readonly NodeStep[], { guard }: NodeFacts): readonly NodeStep[] {
+  if (guard?.plan.mustHoldWriters !== true) return [];
   const isForWriter = (step: NodeStep) =>
     writersOf(guard.etcd).some((writer) => {
       if (writer.kind === "static-pod") return "pod" in step && step.pod === writer.pod;
       return "service" in step && step.service === writer.name && step.manager === writer.manager;
     });
-  return { steps: steps.filter(isForWriter) };
+  return steps.filter(isForWriter);
 }

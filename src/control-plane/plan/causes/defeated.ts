@@ -7,24 +7,25 @@ import { componentOfService } from "../../../nodes/declaration";
 import type { Obstacle } from "../../../nodes/obstacle";
 import { isPodService } from "../../../nodes/role";
 import type { Plan } from "../../control-plane-plan";
-import { isForecast, isWait, type Step } from "../../step";
-import type { PlanHold } from "./hold";
+import { isWait, type Step } from "../../step";
+import type { Hold } from "../hold";
 
 /** Holds the waits that cannot end, and an etcd chain that cannot finish because its members' kubelets cannot run. */
 // guard: hold-defeated
-export function holdDefeated({ steps, obstacles = [], etcd }: Plan): PlanHold {
+export function holdDefeated({ steps, obstacles = [], etcd }: Plan): Hold {
   const current = obstacles.filter(({ isCurrent }) => isCurrent);
-  const waits = steps.filter(isWait).filter((step) => current.some((obstacle) => defeats(obstacle, step)));
+  const waits = steps.filter(isWait).filter((step) => isDefeated(step, obstacles));
   const chain = etcd === undefined || podNameOf(etcd.boot.runner) === undefined ? [] : etcd.chain;
   const starts = chain.filter(({ kind }) => kind === "etcdStartMember" || kind === "etcdWaitForMember");
   const isFutile = ({ node }: Step) =>
     current.some((obstacle) => obstacle.cause.where === node && stopsAllPods(obstacle));
   // `restore` previews its steps right after it has put the kubelet's files back, before the kubelet's next start.
   const isRestore = chain.some(({ kind }) => kind === "etcdRestoreSnapshot");
-  return {
-    steps: !isRestore && starts.length > 0 && starts.every(isFutile) ? [...waits, ...chain] : waits,
-    defeatedWaits: waits.filter((step) => !isForecast(step)),
-  };
+  return { steps: !isRestore && starts.length > 0 && starts.every(isFutile) ? [...waits, ...chain] : waits };
+}
+
+export function isDefeated(wait: Step, obstacles: readonly Obstacle[]): boolean {
+  return obstacles.some((obstacle) => obstacle.isCurrent && defeats(obstacle, wait));
 }
 
 /** Checks whether the step is a wait that cannot end while the obstacle lasts. */

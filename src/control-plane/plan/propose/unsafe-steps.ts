@@ -1,19 +1,17 @@
-// Passes one node's steps through the gate as soon as they are proposed, so that the rest of the plan does not count on a refused step.
+// Finds the steps of one node that could start etcd without its data, stop a needed member, or restart a program before its files are
+// repaired. No consent lifts that, and the rest of the plan must not count on such a step.
 
 import { advice, quorate } from "../../../core/advice";
-import type { Consents } from "../../../core/consent";
 import type { Disturbance } from "../../../core/disturbance";
-import { gate } from "../../../core/gate";
 import { withoutUnitSuffix } from "../../../nodes/files/readers";
 import { type ObservedNode, valueIn } from "../../../nodes/observation";
 import type { NodeStep } from "../../../nodes/steps";
-import { disturbancesOf, isTakeBack, type Step, stepKind } from "../../step";
+import { type Blocker, distinctBlockers } from "../../control-plane-plan";
+import { disturbancesOf, isTakeBack, isWait, type Step } from "../../step";
 import { mayBootMember } from "../boot/condition";
-import type { Hold } from "../holds/hold";
-import type { EtcdGuard } from "../propose/etcd";
-import { alreadyReported, type Hazards } from "./hazards";
-import { memberStopHazards } from "./member-stops";
-import { nothingAtStake } from "./standing";
+import type { Hold } from "../hold";
+import type { EtcdGuard } from "./etcd";
+import { memberStopBlockers } from "./member-stops";
 
 export interface NodeHazardFacts {
   readonly observation: ObservedNode;
@@ -23,32 +21,29 @@ export interface NodeHazardFacts {
   readonly keptRunning: readonly string[];
   /** Undefined if etcd is not declared. */
   readonly guard: EtcdGuard | undefined;
-  readonly consents: Consents;
 }
 
-// guard: node-gate
-export function holdNodeRisks(steps: readonly NodeStep[], facts: NodeHazardFacts): Hold {
-  const ofMember = (step: NodeStep): Hazards => [
-    ...memberStopHazards(step, facts.observation, facts.guard),
-    ...unmountedDataHazards(step, facts),
-  ];
-  const isUnsafe = (step: NodeStep): boolean => disturbancesOf(step).some((own) => isUnsafeStart(own, step, facts));
-  const hazardsOf = (step: NodeStep): Hazards => (isUnsafe(step) ? alreadyReported : ofMember(step));
-  const verdict = gate(
-    steps,
-    {
-      disturbs: disturbancesOf,
-      describe: (step) => stepKind(step).describe(step),
-      // The reasons are judged in the finished plan.
-      assess: (_disturbance, step) => ({ ...nothingAtStake, hazards: hazardsOf(step) }),
-    },
-    facts.consents,
-  );
+// guard: unsafe-node-steps
+export function findUnsafeSteps(steps: readonly NodeStep[], facts: NodeHazardFacts): Hold {
+  const disturbing = steps.filter((step) => disturbancesOf(step).length > 0);
+  // The plan already reports why these wait.
+  const starts = disturbing.filter((step) => disturbancesOf(step).some((own) => isUnsafeStart(own, step, facts)));
+  const refused = disturbing.flatMap((step) => {
+    const blockers = [
+      ...memberStopBlockers(step, facts.observation, facts.guard),
+      ...unmountedDataBlockers(step, facts),
+    ];
+    return blockers.length === 0 || starts.includes(step) ? [] : [{ step, blockers }];
+  });
+  const held = [...starts, ...refused.map(({ step }) => step)];
   // The node's later steps need the service that would stop etcd.
-  const service = verdict.steps.find((step) => "service" in step && !isUnsafe(step));
+  const service = refused.find(({ step }) => "service" in step)?.step;
   const later = service === undefined ? [] : steps.slice(steps.indexOf(service));
-  const waits = steps.filter((step) => verdict.steps.some((refused) => awaits(step, refused)));
-  return { steps: [...verdict.steps, ...waits, ...later], blockers: verdict.blockers };
+  const waits = steps.filter((step) => isWait(step) && held.some((other) => awaits(step, other)));
+  return {
+    steps: [...held, ...waits, ...later],
+    blockers: distinctBlockers(refused.flatMap(({ blockers }) => blockers)),
+  };
 }
 
 function isUnsafeStart({ kind, subject }: Disturbance, step: NodeStep, facts: NodeHazardFacts): boolean {
@@ -61,7 +56,7 @@ function isUnsafeStart({ kind, subject }: Disturbance, step: NodeStep, facts: No
 
 /** A pause would not help: only the member's definition shows that the declared directory is outdated. */
 // guard: boot-on-unmounted-disk
-function unmountedDataHazards(step: NodeStep, { observation, guard }: NodeHazardFacts): Hazards {
+function unmountedDataBlockers(step: NodeStep, { observation, guard }: NodeHazardFacts): readonly Blocker[] {
   const etcd = valueIn(observation.etcd);
   const directory = etcd?.settings?.configured?.dataDirectory;
   const path = etcd?.data.unmountedPaths?.find((named) => `${directory}/`.startsWith(`${named}/`));
@@ -69,7 +64,7 @@ function unmountedDataHazards(step: NodeStep, { observation, guard }: NodeHazard
   const { node } = observation;
   const message = `refusing to start etcd on ${node} because it could bootstrap a new, empty cluster: ${path} belongs on a disk that is not mounted`;
   const nextStep = advice`mount that disk, or remove it from /etc/fstab if it is gone; then run ${quorate("up")}`;
-  return [{ refusal: { reason: "etcd-data-unknown", where: node, message, nextStep } }];
+  return [{ reason: "etcd-data-unknown", where: node, message, nextStep }];
 }
 
 /** Checks whether the step waits for a pod or service that the other step starts. */

@@ -2,7 +2,6 @@
 // the kubelet, containerd or CRI-O, and a restarted kubelet adopts them if their manifest has not changed.
 
 import { advice, quorate } from "../../../core/advice";
-import type { Hazard } from "../../../core/gate";
 import { mayRun } from "../../../etcd/observation";
 import { type EtcdRunner, etcdRunnerKinds, podNameOf } from "../../../etcd/runners";
 import { isVoteNeeded } from "../../../etcd/vote-count";
@@ -12,19 +11,19 @@ import type { NodeStep } from "../../../nodes/steps";
 import type { Blocker } from "../../control-plane-plan";
 import { disturbancesOf } from "../../step";
 import { mayBootMember } from "../boot/condition";
-import type { EtcdGuard } from "../propose/etcd";
-import { isAboutToStop, matchesManifest, strayEtcd } from "../propose/member-manifest";
+import type { EtcdGuard } from "./etcd";
+import { isAboutToStop, matchesManifest, strayEtcd } from "./member-manifest";
 
 /**
- * Returns the hazards of a step that would stop the node's member: the quorum needs that member, or some running member could not
+ * Returns the blockers of a step that would stop the node's member: the quorum needs that member, or some running member could not
  * reconnect to its peers, for example because its certificate has expired.
  */
 // guard: stop-needed-member
-export function memberStopHazards(
+export function memberStopBlockers(
   step: NodeStep,
   observation: ObservedNode,
   guard: EtcdGuard | undefined,
-): readonly Hazard<Blocker>[] {
+): readonly Blocker[] {
   if (guard === undefined) return [];
   const { runner } = guard.etcd;
   const { node } = observation;
@@ -38,9 +37,7 @@ export function memberStopHazards(
   if (why === undefined) return [];
   const causes = own === undefined ? Object.values(others) : [own];
   const blockers = causes.length > 0 ? causes : quorumBlockers(guard, node);
-  return blockers.map((blocker) => ({
-    refusal: { ...blocker, message: `${blocker.message}; for now, on ${node}, ${why}` },
-  }));
+  return blockers.map((blocker) => ({ ...blocker, message: `${blocker.message}; for now, on ${node}, ${why}` }));
 }
 
 /**

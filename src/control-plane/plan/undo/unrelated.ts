@@ -1,16 +1,9 @@
-// The rules that hold back steps because a pod's manifest must not be written. apply.ts defines their order.
+// Limits the plan of `quorate undo` to the steps that it needs.
 
 import { type EtcdStep, isEtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import { isAboutPod, isFileLoad, isForecast, isTakeBack, type Step } from "../../step";
-import type { ChangeFacts } from "./facts";
-import type { Hold } from "./hold";
-
-/** Holds the steps for a pod if Quorate refuses to write its declared manifest and the node has no existing manifest to keep. */
-// guard: hold-refused-pods
-export function holdRefusedPods({ steps }: Plan, { unwritable }: ChangeFacts): Hold {
-  return { steps: steps.filter((step) => unwritable.some(({ node, pod }) => isAboutPod(step, node.node, pod))) };
-}
+import type { Hold } from "../hold";
 
 interface UndoFacts {
   /** The etcd steps that only restart a member. */
@@ -25,7 +18,7 @@ interface UndoFacts {
 }
 
 /**
- * Applies during `quorate undo`. Holds every step except those that restore a manifest or a file, load it, or wait for its reader. If
+ * Holds every step except those that restore a manifest or a file, load it, or wait for its reader. If
  * the undo is refused, only a file that is already written is still loaded or taken back.
  */
 // guard: hold-unrelated-to-undo
