@@ -72,7 +72,7 @@ export function describeManifestDrift(drift: ManifestDrift): string {
   const subject = `the manifest of ${drift.pod}`;
   if (drift.kind === "manifest-missing") return `${subject} is missing`;
   if (drift.kind === "manifest-unreadable") return `${subject}: ${drift.reason}`;
-  return `${subject} differs at ${drift.changes.map((change) => change.path).join(", ")}`;
+  return `${subject} differs at ${[...new Set(drift.changes.map((change) => change.flag ?? change.path))].join(", ")}`;
 }
 
 /** Explains why a manifest does not contain a usable Pod. */

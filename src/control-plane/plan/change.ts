@@ -23,6 +23,8 @@ export interface Change extends Difference {
   readonly repair?: JsonObject | string | undefined;
   /** True if the only evidence of the fault is a failed API request, which may still pass by itself. */
   readonly isSuspected?: true | undefined;
+  /** True if the fault is that an upgrade has dropped declared settings. The pod may work, so its repair can be taken back. */
+  readonly isOfUpgrade?: true;
   /** The readers that have yet to show whether they work with it. */
   readonly awaited?: readonly string[];
   /** The settings of a pod that have a rule of their own, with or without consent. */
@@ -38,8 +40,6 @@ export interface Decision extends Change {
   readonly answer: "apply" | "later" | "leave" | "hold";
   /** True if it is not ordinary drift, whether or not its revert is accepted. */
   readonly wasRisky?: boolean;
-  /** True if a part of it is applied in spite of its objections: the repair of a failing pod, or what an upgrade has dropped. */
-  readonly isPartial?: boolean;
 }
 
 export function keyOf({ at, subject }: Pick<Difference, "at" | "subject">): string {

@@ -1,12 +1,13 @@
 // Decides each change: apply it now, apply it after the repairs, leave it, or hold it. Only this file looks up the consent to a change.
 
 import type { Consents } from "../../core/consent";
-import { isEqualJson, isJsonObject, type JsonObject } from "../../core/json";
+import { isJsonObject, type JsonObject } from "../../core/json";
 import { memoized } from "../../core/memoized";
 import { answered } from "../../etcd/observation";
 import { retiredNodeOf } from "../../etcd/retired";
 import { imageSetting, type LastApplied } from "../../nodes/live-change";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
+import { podChanges } from "../../nodes/plan/drift";
 import { podEvidence } from "../../nodes/plan/pod-health";
 import { controlPlaneComponents } from "../../nodes/pod";
 import type { Change, Decision, Objection } from "./change";
@@ -16,7 +17,6 @@ import { isUpgraded, mergeUpgrade } from "./changes/upgrade-merge";
 import { isVersionChange } from "./differences/difference";
 import { type KeptPods, withLostManifests } from "./differences/lost-manifests";
 import { type FileNode, openRecords } from "./files/components";
-import { manifestPathOf } from "./files/manifests";
 
 /** How far a run has come. */
 export interface Progress {
@@ -42,20 +42,29 @@ export interface RunFacts extends Progress {
 export function decide(changes: readonly Change[], run: RunFacts): readonly Decision[] {
   // All tighter modes of a node share one objection.
   const lift = memoized((objection: Objection) => unlessAccepted([objection], run.consents));
-  const judged = changes.map((change): Decision => {
-    const objections = unlessAccepted(change.objections, run.consents);
-    const partial = objections.length === 0 ? undefined : partOf({ ...change, objections }, run);
-    if (objections.length > 0 && partial === undefined)
-      return { ...change, objections, ifDeliberate: undefined, awaited: [], answer: "hold" };
-    const own = partial ?? { ...change, objections };
-    const isAsked = own.ifDeliberate !== undefined && own.at.controlPlane.revertWorkingChanges !== true;
-    const [ifDeliberate] = isAsked ? lift(own.ifDeliberate) : [];
-    const isLeft =
-      run.leaves === "all" ? own.kind === "edit" || own.kind === "working-change" : run.leaves && ifDeliberate;
-    const answer = ifDeliberate === undefined ? "apply" : "hold";
-    return { ...own, ifDeliberate, wasRisky: own.ifDeliberate !== undefined, answer: isLeft ? "leave" : answer };
+  const judged = changes.map((found): Decision => {
+    const change = { ...found, objections: unlessAccepted(found.objections, run.consents) };
+    const certain = { ...change, ifDeliberate: undefined, awaited: [] };
+    const repair = mergedUpgrade(change);
+    if (repair !== undefined) return { ...certain, kind: "fault", isOfUpgrade: true, repair, answer: "apply" };
+    if (change.objections.length > 0 && !isRepairable(change, run)) return { ...certain, answer: "hold" };
+    const asked = change.at.controlPlane.revertWorkingChanges === true ? undefined : change.ifDeliberate;
+    const [ifDeliberate] = asked === undefined ? [] : lift(asked);
+    const answer = isLeft({ ...change, ifDeliberate }, run) ? "leave" : ifDeliberate ? "hold" : "apply";
+    return { ...change, ifDeliberate, wasRisky: change.ifDeliberate !== undefined, answer };
   });
-  return inOrder(withLostManifests(judged, run).map(keepingFlags(run)), run);
+  const repaired = withLostManifests(judged, run).map((own) =>
+    own.answer !== "hold" && own.objections.length > 0 && !own.isOfUpgrade
+      ? { ...own, repair: withLiveFlags(own, run) }
+      : own,
+  );
+  return inOrder(repaired, run);
+}
+
+function isLeft({ kind, ifDeliberate }: Change, { leaves }: RunFacts): boolean {
+  return leaves === "all"
+    ? kind === "edit" || kind === "working-change"
+    : leaves === "held" && ifDeliberate !== undefined;
 }
 
 /** Returns the objections that stand. Each then ends with the way to accept its risk. */
@@ -66,48 +75,46 @@ export function unlessAccepted<Own extends Objection>(objections: readonly Own[]
   });
 }
 
-/** Returns the part of a change that its objections do not cover, if there is one. */
-function partOf(change: Change, run: RunFacts): Omit<Decision, "answer"> | undefined {
-  const { at, part, subject, objections } = change;
-  const [live, declared = {}] = [
-    part === "manifest" ? keptPod(at.node, subject) : undefined,
-    at.declared.staticPods[subject],
-  ];
-  if (live === undefined) return undefined;
-  const isOwn = ({ change: setting }: Objection): boolean => setting !== undefined && setting.seenOn === setting.node;
-  const isOfImage = ({ change: setting }: Objection): boolean => setting?.setting === imageSetting;
-  // A failing component is repaired with the flags that it has.
-  const isFailing = controlPlaneComponents.includes(subject) && podEvidence(at.node, subject) !== undefined;
-  if (isFailing && objections.every((own) => isOwn(own) && !isOfImage(own)))
-    return isEqualJson(withLiveFlags(declared, change, run), live) ? undefined : { ...change, isPartial: true };
-  // An upgrade that has yet to start may still be taken back by kubeadm. A declared rollback is no upgrade.
-  const isUpgrade = objections.some(
-    (own) => isOwn(own) && isOfImage(own) && own.blocker.reason !== "rollback-needs-consent",
+function isOnNode({ change }: Objection): boolean {
+  return change !== undefined && change.seenOn === change.node;
+}
+
+function isOfImage({ change }: Objection): boolean {
+  return change?.setting === imageSetting;
+}
+
+/**
+ * Returns the upgraded Pod with the declared settings that it has lost, if there are any. A declared rollback is no upgrade, and kubeadm
+ * may still take back one that has yet to start.
+ */
+function mergedUpgrade({ at, subject, objections }: Change): JsonObject | undefined {
+  const isNewer = objections.some(
+    (own) => isOnNode(own) && isOfImage(own) && own.blocker.reason !== "rollback-needs-consent",
   );
-  const repair = isUpgrade && isUpgraded(live, declared, subject) ? mergeUpgrade(live, declared) : live;
-  if (repair === live) return undefined;
-  const kind = change.kind === "working-change" ? "edit" : change.kind;
-  return { ...change, ...(kind && { kind }), repair, ifDeliberate: undefined, awaited: [], isPartial: true };
+  const [live, declared = {}] = [isNewer ? keptPod(at.node, subject) : undefined, at.declared.staticPods[subject]];
+  const merged = live && isUpgraded(live, declared, subject) ? mergeUpgrade(live, declared) : live;
+  return merged === live ? undefined : merged;
 }
 
-function keepingFlags(run: RunFacts): (decision: Decision) => Decision {
-  return (decision) => {
-    const { at, subject, repair, isPartial, objections } = decision;
-    if (isPartial !== true || objections.some(({ change }) => change?.setting === imageSetting)) return decision;
-    const wanted = isJsonObject(repair) ? repair : (at.declared.staticPods[subject] ?? {});
-    return { ...decision, repair: withLiveFlags(wanted, decision, run) };
-  };
+/** A failing component whose only objections are about its own flags is repaired with those flags. */
+function isRepairable(change: Change, run: RunFacts): boolean {
+  const { at, subject, objections } = change;
+  if (!controlPlaneComponents.includes(subject) || !objections.every((own) => isOnNode(own) && !isOfImage(own)))
+    return false;
+  const live = keptPod(at.node, subject);
+  if (live === undefined || podEvidence(at.node, subject) === undefined) return false;
+  return podChanges(live, withLiveFlags({ ...change, repair: undefined }, run)).length > 0;
 }
 
-function withLiveFlags(pod: JsonObject, { objections }: Change, { observations }: RunFacts): JsonObject {
-  return objections.reduce((own, { change }) => (change ? adoptChange(own, change, observations) : own), pod);
+function withLiveFlags({ at, subject, repair, objections }: Change, { observations }: RunFacts): JsonObject {
+  const wanted = isJsonObject(repair) ? repair : (at.declared.staticPods[subject] ?? {});
+  return objections.reduce((pod, { change }) => (change ? adoptChange(pod, change, observations) : pod), wanted);
 }
 
 /** Puts the edits and reverts after the repairs. A suspected fault waits too, because its request may yet pass. */
 function inOrder(decisions: readonly Decision[], run: RunFacts): readonly Decision[] {
   if (run.hasEndedRepairs) return decisions;
-  const changesVersion = ({ changes, isPartial }: Decision): boolean =>
-    isPartial !== true && changes.some(isVersionChange);
+  const changesVersion = ({ changes }: Decision): boolean => changes.some(isVersionChange);
   const isUpgradeDue = decisions.some(
     (own) => own.kind === "fault" && own.answer === "apply" && own.repair === undefined && changesVersion(own),
   );
@@ -122,14 +129,9 @@ function inOrder(decisions: readonly Decision[], run: RunFacts): readonly Decisi
   });
 }
 
-/**
- * A repair may restart a reader, which must not load an untried file. A restore may need the edits. What a run has begun is finished first,
- * and a rejected manifest stays rejected only while it is wanted.
- */
-function mustGoFirst({ at, subject, kind, isUntried, isPartial }: Decision): boolean {
+/** A repair may restart a reader, which must not load an untried file. A restore may need the edits. What a run has begun is finished first. */
+function mustGoFirst({ at, kind, isUntried }: Change): boolean {
   return (
-    (isPartial === true &&
-      valueIn(at.node.files)?.records?.some(({ path }) => path === manifestPathOf(at, subject)) === true) ||
     (kind === "working-change" && isUntried === true) ||
     (kind === "edit" && at.controlPlane.etcd?.restore !== undefined) ||
     openRecords(at).some(

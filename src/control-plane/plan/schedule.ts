@@ -49,9 +49,9 @@ export function schedule(decided: readonly Decision[], comparison: Comparison, p
 }
 
 /** Returns the Pod that the node must have, unless that is the declared one. */
-function targetOf({ at, subject, answer, repair, isPartial }: Decision): JsonObject | undefined {
+function targetOf({ at, subject, answer, repair, objections }: Decision): JsonObject | undefined {
   if (answer === "apply") return isJsonObject(repair) ? repair : undefined;
-  return (isPartial === true ? undefined : keptPod(at.node, subject)) ?? manifestPod(at.node, subject);
+  return objections.length > 0 ? keptPod(at.node, subject) : manifestPod(at.node, subject);
 }
 
 /** Holds the changes that break a skew policy. To avoid a partial upgrade, one refusal holds every change of a version. */
@@ -79,10 +79,8 @@ function fileChoiceOf(decision: Decision): readonly FileChoice[] {
   const { at, part, subject, kind, answer, repair, wasRisky, objections } = decision;
   const place = { node: at.node.node, path: subject };
   const isKept = answer !== "apply";
-  if (part === "manifest")
-    return isKept || (kind ?? "fault") === "fault"
-      ? []
-      : [{ ...place, path: manifestPathOf(at, subject), isTried: true }];
+  const isTried = kind === "edit" || kind === "working-change" || decision.isOfUpgrade === true;
+  if (part === "manifest") return isTried && !isKept ? [{ ...place, path: manifestPathOf(at, subject), isTried }] : [];
   if (part === "attributes") return isKept ? [{ ...place, keepsAttributes: true }] : [];
   // After a partial repair, the readers must load the rest again. They had it before.
   const isUntried = decision.isUntried === true && !pendingWrite(decision)?.restart.length;

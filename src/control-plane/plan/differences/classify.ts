@@ -21,7 +21,7 @@ import { withoutUnprovenEdit } from "./unproven-edits";
 export interface ClassifyFacts {
   /** The settings whose revert has an objection of its own. */
   readonly guarded: readonly LiveChange[];
-  /** The pods whose upgrade is captured. They lack only the declared settings that it has dropped, which come back like an edit. */
+  /** The pods whose upgrade is captured. They lack only the declared settings that it has dropped, which is a fault. */
   readonly upgraded: readonly PodContainer[];
 }
 
@@ -59,6 +59,7 @@ export function classify(
   const [mode, ...modes] = differences.filter((difference) => difference.part === "attributes" && isRisky(difference));
   const ofModes = mode && refuseRevert([mode, ...modes], riskyIn(mode));
   return differences.map((difference): Classified => {
+    if (isUpgraded(difference)) return { ...difference, kind: "fault", isOfUpgrade: true };
     const fault = faults.get(difference);
     if (fault !== undefined) {
       const partial = partialRepair(difference, fault, riskyIn);

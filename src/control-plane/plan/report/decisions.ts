@@ -2,6 +2,7 @@
 
 import { advice, inProgram, quorate, setKey } from "../../../core/advice";
 import { type Finding, note } from "../../../core/finding";
+import type { PropertyChange } from "../../../core/property-diff";
 import {
   type Drift,
   differenceKey,
@@ -13,6 +14,7 @@ import {
 import { isForecast, isWait } from "../../step";
 import type { Decision } from "../change";
 import { findOutdatedFiles } from "../changes/file-changes";
+import { flagRulesFor } from "../changes/flag-rules";
 import type { Comparison } from "../changes/live-changes";
 import { describeDifference } from "../differences/difference";
 import { declaredAt } from "../files/changes";
@@ -44,7 +46,7 @@ export function reportDecisions(plan: Plan, decisions: readonly Decision[], comp
     (decisions.some(({ answer }) => answer !== "apply") && plan.steps.every(isForecast));
   const left = decisions.filter(({ answer }) => answer === "leave");
   const partial = decisions.filter(
-    ({ kind, answer, repair, isPartial }) => kind && answer === "apply" && repair && !isPartial,
+    ({ answer, repair, objections }) => answer === "apply" && repair && objections.length === 0,
   );
   return {
     ...plan,
@@ -67,16 +69,28 @@ function keyOf({ at, part, subject }: Decision): string {
   return differenceKey({ node: at.node.node, part, subject });
 }
 
-/** The steps lead to the decided Pods, so their drifts are from those. The operator must see the drift from the declaration. */
+/**
+ * The steps lead to the decided Pods, so their drifts are from those. The operator must see the drift from the declaration, except where
+ * an upgrade has dropped settings: the rest of that difference is the upgrade itself.
+ */
 function driftsFromDeclaration({ drifts }: Plan, decisions: readonly Decision[]): readonly Drift[] {
   const departing = decisions.filter(
-    ({ part, answer, repair }) => part === "manifest" && (answer !== "apply" || repair),
+    ({ part, answer, repair, isOfUpgrade }) => part === "manifest" && (answer !== "apply" || (repair && !isOfUpgrade)),
   );
   const isOf = ({ at, subject }: Decision, drift: Drift): boolean =>
     drift.kind === "manifest-differs" && drift.node === at.node.node && drift.pod === subject;
   const real = departing.flatMap((own) => own.at.drifts.filter((drift) => isOf(own, drift)));
   const left = new Set(decisions.filter(({ answer }) => answer === "leave").map(keyOf));
-  return [...drifts.filter((drift) => !departing.some((own) => isOf(own, drift))), ...real].filter(
+  const merged = decisions.filter(({ isOfUpgrade }) => isOfUpgrade);
+  const shown = drifts.map((drift) => {
+    const own = merged.find((other) => isOf(other, drift));
+    if (own === undefined || drift.kind !== "manifest-differs") return drift;
+    // A screen shows only the first settings, so those that stored data depends on come first.
+    const lasting = flagRulesFor(own.at.declared.staticPods[own.subject] ?? {});
+    const rank = ({ flag }: PropertyChange): number => (lasting.some((rule) => rule.flag === flag) ? 0 : 1);
+    return { ...drift, changes: drift.changes.toSorted((a, b) => rank(a) - rank(b)) };
+  });
+  return [...shown.filter((drift) => !departing.some((own) => isOf(own, drift))), ...real].filter(
     (drift) => !left.has(driftKey(drift) ?? ""),
   );
 }

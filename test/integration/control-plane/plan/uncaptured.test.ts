@@ -5,6 +5,7 @@ import { updateDeclaration } from "../../../../src/control-plane/capture/declara
 import { mapPods } from "../../../../src/control-plane/plan/changes/adopt";
 import { hasPodNeverWorked } from "../../../../src/control-plane/plan/differences/blamed";
 import { planOnce } from "../../../../src/control-plane/plan/planner";
+import { findingsOf } from "../../../../src/control-plane/text/findings";
 import { sha256Of } from "../../../../src/nodes/files/record";
 import { seen, unknown } from "../../../../src/nodes/observation";
 import { fileAt, setAttributes } from "../../../../src/nodes/world/disk";
@@ -301,6 +302,21 @@ describe("an upgrade that was never captured", function () {
       expectMerged(site);
     });
   }
+
+  it("shows the dropped settings as the fault, and the new versions as changes that stay", async () => {
+    const site = await siteWithOwnSettings(1);
+    const findings = findingsOf(site.preview()).filter(({ difference }) => difference !== undefined);
+    expect(
+      findings.filter(({ difference }) => difference !== "working-change").map(({ about }) => about),
+    ).to.deep.equal([apiServer]);
+    expect(findings.find(({ about }) => about === apiServer)).to.include({ difference: "fault" });
+    expect(JSON.stringify(findings.find(({ about }) => about === apiServer)))
+      .to.contain("--encryption-provider-config")
+      .and.not.to.contain(oldTags.kubernetes);
+    site.controlPlane = { ...site.controlPlane, repairsOnly: true };
+    await site.up();
+    expectMerged(site);
+  });
 
   it("takes a declared flag back out if the new version has dropped it", async () => {
     const site = await Site.adopted(3);
