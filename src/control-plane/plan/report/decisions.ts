@@ -43,7 +43,8 @@ export function reportDecisions(plan: Plan, decisions: readonly Decision[], comp
   // Only a request shows that a peer works with the declared hosts entries, or that a difference which stays is a fault.
   const needsApiChecks =
     asked.some(({ at, subject }) => declaredAt(at, subject)?.kind === "shared") ||
-    (decisions.some(({ answer }) => answer !== "apply") && plan.steps.every(isForecast));
+    (decisions.some(({ answer, objections }) => answer !== "apply" && objections.length === 0) &&
+      plan.steps.every(isForecast));
   const left = decisions.filter(({ answer }) => answer === "leave");
   const partial = decisions.filter(
     ({ answer, repair, objections }) => answer === "apply" && repair && objections.length === 0,
