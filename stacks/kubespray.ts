@@ -56,10 +56,6 @@ export const recoveryConfig = z.strictObject({
   identity: filePath
     .optional()
     .describe("The file with the age private key of encrypted backups. Default: QUORATE_AGE_IDENTITY_FILE."),
-  otherCluster: z
-    .boolean()
-    .optional()
-    .describe("Accept a backup whose members are not the inventory's etcd hosts. Default: false."),
   accept: z
     .array(z.string())
     .optional()

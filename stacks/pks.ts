@@ -64,18 +64,8 @@ type PksConfig = z.infer<typeof pksConfig>;
 /** Declares a PKS cluster from the stack configuration. */
 export function declarePks(): void {
   const config = parseStackConfig(pksConfig);
-  const {
-    deployment,
-    nodes,
-    processes,
-    etcd,
-    archiveDirectory,
-    backups,
-    backupPolicy,
-    probeTimeoutSeconds,
-    repairSeveral,
-    rehearse,
-  } = config;
+  const { deployment, nodes, processes, etcd, archiveDirectory, backups, backupPolicy, probeTimeoutSeconds, rehearse } =
+    config;
   const errors = findConfigErrors(config);
   if (errors.length > 0) throw configError(errors);
   const instances = deployment === undefined ? undefined : declareDeployment(config, deployment);
@@ -93,7 +83,6 @@ export function declarePks(): void {
               backupPolicy,
               probeTimeoutSeconds,
               accept: config.accept,
-              repairSeveral,
               rehearse,
             }),
             nodes: Object.fromEntries(Object.entries(nodes).map(([name, node]) => [name, nodeArgs(node, config)])),
@@ -123,7 +112,7 @@ function nodeArgs({ access, instance }: PksConfig["nodes"][string], config: PksC
 }
 
 function declareDeployment(config: PksConfig, deployment: string): BoshDeployment {
-  const { mustRun, massRecovery, repairSeveral, snapshotDirectory, masters, resurrection } = config;
+  const { mustRun, massRecovery, snapshotDirectory, masters, resurrection } = config;
   const { accept, monitorIntervalSeconds } = config;
   const resurrector = declareResurrector(directorOf(config), resurrection, deployment);
   return new BoshDeployment(
@@ -132,7 +121,7 @@ function declareDeployment(config: PksConfig, deployment: string): BoshDeploymen
       ...directorOf(config),
       deployment,
       quorumGroups: { ...quorumGroupsOf(config.quorumGroups), [masters]: quorumOfMasters(config) },
-      ...withoutUndefined({ accept, mustRun, massRecovery, repairSeveral, snapshotDirectory, monitorIntervalSeconds }),
+      ...withoutUndefined({ accept, mustRun, massRecovery, snapshotDirectory, monitorIntervalSeconds }),
     },
     { dependsOn: resurrector === undefined ? [] : [resurrector] },
   );

@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
+import { noteRemovedKeys, withoutRemovedKeys } from "../src/core/consent/removed";
 import { acceptSchema } from "../src/core/consent/risk";
 import type { JsonObject, JsonValue } from "../src/core/json";
 import { plainMessages } from "../src/core/mistake";
@@ -52,7 +53,9 @@ export function parseStackConfig<T extends z.ZodType>(schema: T): z.infer<T> {
     throw configError([
       "quorate:nodes: must not contain secrets; to pass a secret to a Pod, use pulumi.secret in your own program (docs/how-to/own-program.md)",
     ]);
-  const parsed = schema.safeParse(settings, plainMessages);
+  const removed = noteRemovedKeys(settings);
+  if (removed !== undefined) void pulumi.log.warn(removed);
+  const parsed = schema.safeParse(withoutRemovedKeys(settings), plainMessages);
   if (parsed.success) return distributeSecrets(parsed.data as JsonObject) as z.infer<T>;
   throw configError(
     parsed.error.issues.map((issue) => `${prefix}${issue.path.join(".")}: ${issue.message}`.replace("::", ":")),
@@ -99,12 +102,6 @@ export const controlPlaneConfig = {
     .optional(),
   probeTimeoutSeconds: probeTimeoutSchema.optional(),
   accept: acceptSchema,
-  repairSeveral: z
-    .boolean()
-    .optional()
-    .describe(
-      "Allow a repair when more than one member is down but etcd still has quorum. Members are repaired one at a time. Default: false.",
-    ),
   rehearse: z
     .boolean()
     .optional()

@@ -34,7 +34,6 @@ export interface BoshDeploymentDeclaration {
   /** Instances to start even if an operator stopped them. Other instances stay stopped if they were stopped on purpose. */
   readonly mustRun: readonly InstanceRef[];
   /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. */
-  readonly repairSeveral: boolean;
   /** The IDs of the accepted risks. */
   readonly accept?: readonly string[] | undefined;
   /** How often the health monitor reads resurrection configs. Default: 60. */

@@ -31,12 +31,6 @@ export const certificatesDeclarationSchema = z
       .describe(
         "Extra names and IP addresses (SANs) by node name. The node's API server and etcd certificates must include them.",
       ),
-    acceptAuthorities: z
-      .array(z.string().min(1))
-      .optional()
-      .describe(
-        "The key IDs of CAs that replace the cluster's CAs on purpose. The refusal `certificates-ca-replaced` prints them. Default: none.",
-      ),
     faulty: z
       .array(z.string())
       .max(0, "must be empty: the preview uses this field to show the certificates that need renewal")

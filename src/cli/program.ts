@@ -1,6 +1,8 @@
 // Parses a command line and runs the command. Only the code that this command needs is loaded.
 
 import { Command } from "commander";
+import { removedFlags } from "../core/consent/removed";
+import { inputError } from "../core/errors";
 import { packageVersion } from "../core/package-root";
 import { guardArguments } from "./argument-guard";
 import { type CommandGroup, commandGroups } from "./command-groups";
@@ -13,6 +15,11 @@ export async function runCommandLine(
   context: CommandContext,
   program: Command = new Command(),
 ): Promise<void> {
+  const removed = args.find((word) => removedFlags.includes(word));
+  if (removed !== undefined) {
+    const hint = "run the command without it, and pass the ID that its refusal prints to --accept";
+    return reportError(context, inputError(`${removed} was removed`, { hint }));
+  }
   let detachOperator = (): void => undefined;
   program.hook("preAction", (_program, command) => {
     const { attachOperator } = require("./operator") as typeof import("./operator");

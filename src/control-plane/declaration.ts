@@ -40,10 +40,6 @@ export const controlPlaneSchema = z
       .default(defaultContainerStartTimeoutSeconds)
       .describe("How long to wait for a new container before restarting the kubelet, in seconds."),
     probeTimeoutSeconds: probeTimeoutSchema.optional(),
-    repairSeveral: z
-      .boolean()
-      .default(false)
-      .describe("Allow etcd steps while more than one node is down, as long as etcd has quorum."),
     repairsOnly: repairsOnlySchema,
     revertWorkingChanges: revertWorkingChangesSchema,
     accept: acceptSchema,

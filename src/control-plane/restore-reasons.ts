@@ -80,6 +80,11 @@ export const restoreReasons = {
     cause: "Its database or its write-ahead log cannot be read in full.",
     act: "Restore a backup, or copy the directory to your machine and run `quorate salvage` on it.",
   },
+  "restore-data-changed": {
+    meaning: "A rollback is refused, because the nodes no longer have the data that its preview showed.",
+    cause: "While the confirmation waited, someone repaired or restarted the cluster, or etcd elected a leader.",
+    act: "Ask the other operators. If the rollback is still needed, run the command again.",
+  },
   "restore-other-cluster": {
     meaning:
       "The data to restore may be from another cluster, or undeclared voters could keep the old cluster running.",

@@ -32,7 +32,7 @@ const restoreSchema = z
     filesFrom: z.string().optional().describe("The value of `--files-from`."),
     settings: z.enum(["declared", "backup"]).optional().describe("The value of `--settings`."),
     filesOnly: z.boolean().optional().describe("If true, pass `--files-only`, which leaves etcd's data unchanged."),
-    otherCluster: z.boolean().optional().describe("If true, pass `--other-cluster`."),
+    accept: z.array(z.string()).readonly().optional().describe("The values of `--accept`."),
   })
   .describe("Run `quorate restore`.");
 
@@ -111,7 +111,7 @@ export function commandWords(action: CommandAction): readonly string[] {
 }
 
 function restoreOptions(action: RestoreAction): readonly string[] {
-  const { source, rollBack, files, filesFrom, filesOnly, settings, otherCluster } = action;
+  const { source, rollBack, files, filesFrom, filesOnly, settings, accept = [] } = action;
   return [
     ...(source.kind === "snapshot" ? ["--snapshot", source.file] : []),
     ...(source.kind === "survivor" ? ["--survivor", source.node] : []),
@@ -122,7 +122,7 @@ function restoreOptions(action: RestoreAction): readonly string[] {
     ...(files === undefined ? [] : ["--files", files]),
     ...(filesFrom === undefined ? [] : ["--files-from", filesFrom]),
     ...(settings === undefined ? [] : ["--settings", settings]),
-    ...(otherCluster === true ? ["--other-cluster"] : []),
+    ...accept.flatMap((id) => ["--accept", id]),
   ];
 }
 

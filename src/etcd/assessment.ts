@@ -79,10 +79,6 @@ export interface EtcdHistory extends CopyPlace {
   readonly isOfStack?: true;
   /** True if this run has adopted the recorded cluster. Other clusters' members then rejoin it. It is not stored. */
   readonly isAdopted?: true;
-  /** The value of `etcd.acceptRevision` in the last recorded run. Later runs ignore this same value, because it applies only once. */
-  readonly acceptedRevision?: number;
-  /** The value of `etcd.acceptCluster` in the last recorded run. */
-  readonly acceptedCluster?: string;
   /** The name of the restore declared in the last recorded run. */
   readonly lastRestore?: string;
   /** The peer URLs of the voters in the last recorded run. */

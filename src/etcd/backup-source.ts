@@ -34,12 +34,6 @@ export const backupSourceSchema = z
       .optional()
       .describe("Restore with the declared manifests and files, although the backup has others. Default: refuse."),
     node: name.optional().describe("The node to restore first. Default: the first member by name."),
-    replacesClusters: z
-      .array(z.string().regex(/^[0-9a-f]{1,16}$/, "must be a cluster ID in hex"))
-      .optional()
-      .describe(
-        "Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none.",
-      ),
   })
   .meta({ id: "EtcdBackupSource", description: "A backup in the control plane's store, or a time in its journal." });
 

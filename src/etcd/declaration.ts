@@ -4,11 +4,10 @@
 import { z } from "zod";
 import { accessSchema } from "../nodes/declaration";
 import { ownerName } from "../nodes/names";
-import { backupSourceSchema } from "./backup-source";
+import { type BackupSource, backupSourceSchema } from "./backup-source";
 import { clientSchema } from "./declared-client";
 import { absolutePath, certificateSchema, name, url, word, writerSchema } from "./declared-fields";
 import { uidPattern } from "./kube-system";
-import { isSameId, type MemberId, parseHexId } from "./member-id";
 import { restoreFilesSchema } from "./restore-files";
 import { etcdRunnerSchema } from "./runners";
 import { systemdSchema } from "./runners/systemd";
@@ -73,49 +72,49 @@ const retiredMember = z
   })
   .meta({ id: "EtcdRetiredMember", description: "A member to remove from etcd permanently." });
 
-/** The data source for restoring a lost cluster. */
-const restoreSource = z.discriminatedUnion("kind", [
-  z
-    .strictObject({
-      kind: z.literal("snapshot"),
-      file: z.string().min(1).describe("Snapshot file on the operator's machine."),
-      sha256: z
-        .string()
-        .regex(/^[0-9a-f]{64}$/, "must be 64 lower-case hex digits")
-        .describe("SHA-256 checksum of the file."),
-      revision: z.number().int().min(1).describe("The snapshot's revision, as printed by `snapshot status`."),
-      description: z
-        .string()
-        .min(1)
-        .optional()
-        .describe("How the nodes' record of the restore names the source. Default: `file`."),
-      node: name.optional().describe("The node to restore first. Default: the first member by name."),
-      replacesClusters: backupSourceSchema.shape.replacesClusters,
-      authorities: z
-        .array(z.string().min(1))
-        .optional()
-        .describe(
-          "The CAs that belong to the snapshot, accepted like `certificates.acceptAuthorities`. Default: none.",
-        ),
-      files: restoreFilesSchema
-        .optional()
-        .describe(
-          "Files to write before the data. The nodes are also checked for the CA and the encryption keys that the snapshot needs. Default: no files are written or checked.",
-        ),
-      aboveRevision: z
-        .number()
-        .int()
-        .min(0)
-        .optional()
-        .describe(
-          "The highest revision that clients may have seen. The restored cluster starts above it, if etcd can raise revisions. Default: the recorded revision.",
-        ),
-    })
-    .meta({ id: "EtcdSnapshotSource", description: "A snapshot file." }),
-  z
-    .strictObject({ kind: z.literal("survivor"), node: name.describe("The node whose data is restored.") })
-    .meta({ id: "EtcdSurvivorSource", description: "The data of a surviving member." }),
-]);
+const snapshotSource = z
+  .strictObject({
+    kind: z.literal("snapshot"),
+    file: z.string().min(1).describe("Snapshot file on the operator's machine."),
+    sha256: z
+      .string()
+      .regex(/^[0-9a-f]{64}$/, "must be 64 lower-case hex digits")
+      .describe("SHA-256 checksum of the file."),
+    revision: z.number().int().min(1).describe("The snapshot's revision, as printed by `snapshot status`."),
+    description: z
+      .string()
+      .min(1)
+      .optional()
+      .describe("How the nodes' record of the restore names the source. Default: `file`."),
+    node: name.optional().describe("The node to restore first. Default: the first member by name."),
+    authorities: z
+      .array(z.string().min(1))
+      .optional()
+      .describe(
+        "The key IDs of the snapshot's CAs. Nodes that have them do not count as having a replaced CA. Default: none.",
+      ),
+    files: restoreFilesSchema
+      .optional()
+      .describe(
+        "Files to write before the data. The nodes are also checked for the CA and the encryption keys that the snapshot needs. Default: no files are written or checked.",
+      ),
+    aboveRevision: z
+      .number()
+      .int()
+      .min(0)
+      .optional()
+      .describe(
+        "The highest revision that clients may have seen. The restored cluster starts above it, if etcd can raise revisions. Default: the recorded revision.",
+      ),
+  })
+  .meta({ id: "EtcdSnapshotSource", description: "A snapshot file." });
+
+const survivorSource = z
+  .strictObject({ kind: z.literal("survivor"), node: name.describe("The node whose data is restored.") })
+  .meta({ id: "EtcdSurvivorSource", description: "The data of a surviving member." });
+
+/** Only `quorate restore` and the planner set `replacesClusters`: the clusters that a rollback stops and discards. */
+const rollBackSource = snapshotSource.extend({ replacesClusters: z.array(z.string()).optional() });
 
 export const etcdRestoreSchema = z.strictObject({
   name: z
@@ -124,20 +123,16 @@ export const etcdRestoreSchema = z.strictObject({
     .describe(
       "A unique name for this restore. The new cluster token is derived from the name, so each name can be used only once.",
     ),
-  source: restoreSource.describe("The data to restore from."),
-  otherCluster: z
-    .boolean()
-    .optional()
-    .describe(
-      "Confirms that the undeclared voters in the nodes' data are gone for good. Default: the restore is refused if they could keep a quorum of their own.",
-    ),
+  source: z.discriminatedUnion("kind", [rollBackSource, survivorSource]),
 });
 
+type DeclaredRestore = { name: string; source: EtcdRestore["source"] | BackupSource };
+
 /** A backup is opened before the plan, which then has a snapshot source in its place. */
-export const declaredRestoreSchema = etcdRestoreSchema
+export const declaredRestoreSchema: z.ZodType<DeclaredRestore> = etcdRestoreSchema
   .extend({
     source: z
-      .discriminatedUnion("kind", [...restoreSource.options, backupSourceSchema])
+      .discriminatedUnion("kind", [snapshotSource, survivorSource, backupSourceSchema])
       .describe("The data to restore from."),
   })
   .meta({ id: "EtcdRestore", description: "Opt-in to rebuild the cluster when its quorum is lost." });
@@ -217,12 +212,6 @@ export const etcdDeclarationSchema = z
       .describe(
         "Allows restoring the cluster from this source, and only this source, after quorum is lost. Default: no restore is allowed.",
       ),
-    replaceMemberIds: z
-      .array(z.string().regex(/^[0-9a-f]{1,16}$/, "must be a member ID in hex, as `etcdctl member list` prints it"))
-      .optional()
-      .describe(
-        "IDs of members whose data you know is damaged. A listed member that fails to start is replaced even if its log shows no damage. A listed member whose data differs is replaced without saving a copy. A healthy member is not touched, and a replacement gets a new ID. Default: none.",
-      ),
     strayMembers: previewOnlyList("undeclared members").describe(
       "Members that exist in etcd but are not declared. Always empty in a declaration.",
     ),
@@ -232,19 +221,6 @@ export const etcdDeclarationSchema = z
       .optional()
       .describe(
         "The UID of the kube-system namespace or, without Kubernetes, the cluster ID, optionally with `@` and a Unix time by which the cluster was created, and with `+` before each mark of its logs. `init` writes it, and it identifies the cluster until the stack's state does. Default: the first `up` adopts the running cluster.",
-      ),
-    acceptCluster: clusterName
-      .optional()
-      .describe(
-        "The ID of the cluster to keep when the nodes belong to different clusters. The other nodes' data is archived, and they rejoin this cluster. To keep an emptied etcd, give the name from the message: the new UID of kube-system, or the ID with `@` and a number. Default: a fork blocks the plan.",
-      ),
-    acceptRevision: z
-      .number()
-      .int()
-      .min(1)
-      .optional()
-      .describe(
-        "Accepts the loss of data above this revision. Set it after a manual restore, or to restore from a source that is not the newest. Applies only to the next `up`.",
       ),
   })
   .superRefine((etcd, context) => {
@@ -276,11 +252,6 @@ export type EtcdRestore = Readonly<z.infer<typeof etcdRestoreSchema>>;
 export type EtcdDeclaration = Readonly<z.infer<typeof etcdDeclarationSchema>>;
 /** The etcd declaration as a program writes it: fields with defaults are optional. */
 export type EtcdDeclarationInput = Readonly<z.input<typeof etcdDeclarationSchema>>;
-
-/** Checks whether the declaration marks this member's data as damaged. */
-export function isListedForReplacement({ replaceMemberIds = [] }: EtcdDeclaration, id: MemberId | undefined): boolean {
-  return replaceMemberIds.some((listed) => isSameId(parseHexId(listed), id));
-}
 
 /** Returns the declared restore, unless it names a backup that has not been opened. */
 export function openedRestore({ restore }: Pick<EtcdDeclaration, "restore">): EtcdRestore | undefined {

@@ -10,6 +10,7 @@ import type { etcdReasons } from "./blocker-reasons";
 import { largestDatabaseBytes } from "./database-size";
 import type { EtcdDeclaration } from "./declaration";
 import type { EtcdWriter } from "./declared-fields";
+import type { MemberId } from "./member-id";
 import { isSameId } from "./member-id";
 import { answered, type EtcdObservation, type EtcdObstacle, isStartable } from "./observation";
 import { isRetired, withRetiredMembers } from "./retired";
@@ -30,6 +31,8 @@ export interface EtcdPlanInput {
   readonly recordedRevision?: number | undefined;
   /** Absent: no risk is accepted. */
   readonly consents: Consents;
+  /** The members whose data counts as damaged, because the operator has accepted their replacement. */
+  readonly damagedIds?: readonly MemberId[] | undefined;
   /** The probe timeout that was used, for the advice in timeout messages. Absent: the default. */
   readonly probeTimeoutSeconds?: number | undefined;
   /** How many days before its expiry a certificate is reported. Absent: the default. */

@@ -40,8 +40,6 @@ const stackOnlySettings = [
   "passphrase",
   "etcd.restore",
   "accept",
-  "etcd.acceptRevision",
-  "etcd.acceptCluster",
   "massRecovery",
   "snapshot",
   "sourceSurvivor",

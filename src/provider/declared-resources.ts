@@ -98,16 +98,6 @@ export const declaredResources = {
         .array(generationSchema)
         .optional()
         .describe("The IDs that the cluster has had, oldest first. They identify its data from before a restore."),
-      etcdAcceptedRevision: z
-        .number()
-        .optional()
-        .describe(
-          "The value of `etcd.acceptRevision` when `etcdLastRevision` was recorded. The setting is ignored while it keeps this value.",
-        ),
-      etcdAcceptedCluster: z
-        .string()
-        .optional()
-        .describe("The value of `etcd.acceptCluster` when `etcdLastRevision` was recorded."),
       etcdLastRestore: z
         .string()
         .optional()

@@ -2,6 +2,7 @@
 
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import type { CheckedInputs } from "../core/check-inputs";
+import { withoutRemovedKeys } from "../core/consent/removed";
 import { inputError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
@@ -46,12 +47,16 @@ export function propertiesOf(struct: Struct | undefined): JsonObject {
 }
 
 export function plainOf(struct: Struct | undefined): PlainProperties {
-  return unwrapProperties(withoutPlannedSteps(propertiesOf(struct)));
+  return withCurrentKeys(unwrapProperties(withoutPlannedSteps(propertiesOf(struct))));
 }
 
 /** Returns the outputs in the state, without the result of an earlier read. */
 export function recordedOf(struct: Struct | undefined): PlainProperties {
-  return unwrapProperties(withoutProblems(propertiesOf(struct)));
+  return withCurrentKeys(unwrapProperties(withoutProblems(propertiesOf(struct))));
+}
+
+function withCurrentKeys(plain: PlainProperties): PlainProperties {
+  return { ...plain, value: withoutRemovedKeys(plain.value) };
 }
 
 export function withSecrets(state: ResourceState, known: PlainProperties, live: LiveSecrets): ResourceState {

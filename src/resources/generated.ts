@@ -13,7 +13,6 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "archiveDirectory",
   "containerStartTimeoutSeconds",
   "probeTimeoutSeconds",
-  "repairSeveral",
   "repairsOnly",
   "revertWorkingChanges",
   "accept",
@@ -35,8 +34,6 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "etcdLastCreatedBy",
   "etcdLastMarks",
   "etcdGenerations",
-  "etcdAcceptedRevision",
-  "etcdAcceptedCluster",
   "etcdLastRestore",
   "etcdLastPeerUrls",
   "problems",
@@ -54,8 +51,6 @@ export interface ControlPlaneArgs {
   readonly containerStartTimeoutSeconds?: pulumi.Input<number>;
   /** The timeout for a simple check on a node, in seconds. The timeouts for ssh logins, etcdctl calls and longer checks scale with it. If a node times out, `up` retries with twice and then four times this value. Default: 10. */
   readonly probeTimeoutSeconds?: pulumi.Input<number>;
-  /** Allow etcd steps while more than one node is down, as long as etcd has quorum. Default: false. */
-  readonly repairSeveral?: pulumi.Input<boolean>;
   /** Repair the faults, and leave edits and working changes as they are on the nodes. Default: false. */
   readonly repairsOnly?: pulumi.Input<boolean>;
   /** Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false. */
@@ -88,8 +83,6 @@ export interface ControlPlaneOutputs {
   readonly containerStartTimeoutSeconds: pulumi.Output<number>;
   /** The timeout for a simple check on a node, in seconds. The timeouts for ssh logins, etcdctl calls and longer checks scale with it. If a node times out, `up` retries with twice and then four times this value. Default: 10. */
   readonly probeTimeoutSeconds: pulumi.Output<number | undefined>;
-  /** Allow etcd steps while more than one node is down, as long as etcd has quorum. Default: false. */
-  readonly repairSeveral: pulumi.Output<boolean>;
   /** Repair the faults, and leave edits and working changes as they are on the nodes. Default: false. */
   readonly repairsOnly: pulumi.Output<boolean | undefined>;
   /** Revert every working change without asking. Risks to data, quorum, keys and versions still need consent. Default: false. */
@@ -132,10 +125,6 @@ export interface ControlPlaneOutputs {
   readonly etcdLastMarks: pulumi.Output<readonly number[] | undefined>;
   /** The IDs that the cluster has had, oldest first. They identify its data from before a restore. */
   readonly etcdGenerations: pulumi.Output<readonly EtcdGeneration[] | undefined>;
-  /** The value of `etcd.acceptRevision` when `etcdLastRevision` was recorded. The setting is ignored while it keeps this value. */
-  readonly etcdAcceptedRevision: pulumi.Output<number | undefined>;
-  /** The value of `etcd.acceptCluster` when `etcdLastRevision` was recorded. */
-  readonly etcdAcceptedCluster: pulumi.Output<string | undefined>;
   /** The name of the declared restore when `etcdLastRevision` was recorded. */
   readonly etcdLastRestore: pulumi.Output<string | undefined>;
   /** The peer URLs of the etcd voters when `etcdLastRevision` was recorded. */
@@ -280,7 +269,6 @@ export class RecoveryInventory extends resourceClass<RecoveryInventoryArgs, Reco
   "filesFrom",
   "backupPolicy",
   "identity",
-  "otherCluster",
   "accept",
   "extraVars",
   "kubesprayDirectory",
@@ -334,8 +322,6 @@ export interface RecoveryInventoryArgs {
   readonly backupPolicy?: pulumi.Input<BackupPolicyArgs>;
   /** The file with the age private key of encrypted backups. Default: QUORATE_AGE_IDENTITY_FILE. */
   readonly identity?: pulumi.Input<string>;
-  /** Accept a backup whose members are not the inventory's etcd hosts. Default: false. */
-  readonly otherCluster?: pulumi.Input<boolean>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The site's own `-e @FILE` files, under the kubespray tree or the program's directory. */
@@ -392,8 +378,6 @@ export interface RecoveryInventoryOutputs {
   readonly backupPolicy: pulumi.Output<pulumi.Unwrap<BackupPolicyArgs> | undefined>;
   /** The file with the age private key of encrypted backups. Default: QUORATE_AGE_IDENTITY_FILE. */
   readonly identity: pulumi.Output<string | undefined>;
-  /** Accept a backup whose members are not the inventory's etcd hosts. Default: false. */
-  readonly otherCluster: pulumi.Output<boolean | undefined>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** The site's own `-e @FILE` files, under the kubespray tree or the program's directory. */
@@ -441,7 +425,6 @@ export class BoshDeployment extends resourceClass<BoshDeploymentArgs, BoshDeploy
   "quorumGroups",
   "mustRun",
   "accept",
-  "repairSeveral",
   "massRecovery",
   "monitorIntervalSeconds",
   "snapshotDirectory",
@@ -465,8 +448,6 @@ export interface BoshDeploymentArgs {
   readonly mustRun?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. Default: false. */
-  readonly repairSeveral?: pulumi.Input<boolean>;
   /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive ones. One VM is repaired first, and then all others together. Runs once per name. */
   readonly massRecovery?: pulumi.Input<string>;
   /** How often the health monitor reads resurrection configs (`hm.intervals` of the director). Quorate waits one interval before the first destructive step. Default: 60. */
@@ -487,8 +468,6 @@ export interface BoshDeploymentOutputs {
   readonly mustRun: pulumi.Output<readonly string[]>;
   /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
   readonly accept: pulumi.Output<readonly string[] | undefined>;
-  /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. Default: false. */
-  readonly repairSeveral: pulumi.Output<boolean>;
   /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive ones. One VM is repaired first, and then all others together. Runs once per name. */
   readonly massRecovery: pulumi.Output<string | undefined>;
   /** How often the health monitor reads resurrection configs (`hm.intervals` of the director). Quorate waits one interval before the first destructive step. Default: 60. */
@@ -846,8 +825,6 @@ export interface CertificatesArgs {
   readonly names?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Extra names and IP addresses (SANs) by node name. The node's API server and etcd certificates must include them. */
   readonly nodeNames?: pulumi.Input<Readonly<Record<string, pulumi.Input<readonly pulumi.Input<string>[]>>>>;
-  /** The key IDs of CAs that replace the cluster's CAs on purpose. The refusal `certificates-ca-replaced` prints them. Default: none. */
-  readonly acceptAuthorities?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
 
 /** The settings of `quorate backup`, `restore`, `undelete` and `salvage`. */
@@ -962,16 +939,10 @@ export interface EtcdArgs {
   readonly keptSnapshots?: pulumi.Input<string>;
   /** Allows restoring the cluster from this source, and only this source, after quorum is lost. Default: no restore is allowed. */
   readonly restore?: pulumi.Input<EtcdRestoreArgs>;
-  /** IDs of members whose data you know is damaged. A listed member that fails to start is replaced even if its log shows no damage. A listed member whose data differs is replaced without saving a copy. A healthy member is not touched, and a replacement gets a new ID. Default: none. */
-  readonly replaceMemberIds?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The API server's `--etcd-prefix`. Default: /registry. */
   readonly keyPrefix?: pulumi.Input<string>;
   /** The UID of the kube-system namespace or, without Kubernetes, the cluster ID, optionally with `@` and a Unix time by which the cluster was created, and with `+` before each mark of its logs. `init` writes it, and it identifies the cluster until the stack's state does. Default: the first `up` adopts the running cluster. */
   readonly identity?: pulumi.Input<string>;
-  /** The ID of the cluster to keep when the nodes belong to different clusters. The other nodes' data is archived, and they rejoin this cluster. To keep an emptied etcd, give the name from the message: the new UID of kube-system, or the ID with `@` and a number. Default: a fork blocks the plan. */
-  readonly acceptCluster?: pulumi.Input<string>;
-  /** Accepts the loss of data above this revision. Set it after a manual restore, or to restore from a source that is not the newest. Applies only to the next `up`. */
-  readonly acceptRevision?: pulumi.Input<number>;
   /** @deprecated Leave it out. */
   readonly strayMembers?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** @deprecated Leave it out. */
@@ -1109,8 +1080,6 @@ export interface EtcdRestoreArgs {
   readonly name: pulumi.Input<string>;
   /** The data to restore from. */
   readonly source: UnionInput<EtcdSnapshotSourceArgs | EtcdSurvivorSourceArgs | EtcdBackupSourceArgs>;
-  /** Confirms that the undeclared voters in the nodes' data are gone for good. Default: the restore is refused if they could keep a quorum of their own. */
-  readonly otherCluster?: pulumi.Input<boolean>;
 }
 
 /** A snapshot file. */
@@ -1126,9 +1095,7 @@ export interface EtcdSnapshotSourceArgs {
   readonly description?: pulumi.Input<string>;
   /** The node to restore first. Default: the first member by name. */
   readonly node?: pulumi.Input<string>;
-  /** Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none. */
-  readonly replacesClusters?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** The CAs that belong to the snapshot, accepted like `certificates.acceptAuthorities`. Default: none. */
+  /** The key IDs of the snapshot's CAs. Nodes that have them do not count as having a replaced CA. Default: none. */
   readonly authorities?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Files to write before the data. The nodes are also checked for the CA and the encryption keys that the snapshot needs. Default: no files are written or checked. */
   readonly files?: pulumi.Input<EtcdRestoreFilesArgs>;
@@ -1182,8 +1149,6 @@ export interface EtcdBackupSourceArgs {
   readonly settings?: pulumi.Input<"declared">;
   /** The node to restore first. Default: the first member by name. */
   readonly node?: pulumi.Input<string>;
-  /** Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none. */
-  readonly replacesClusters?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
 
 /** The current state of a node. */

@@ -66,7 +66,7 @@ const timedFaultSchema = z.strictObject({
 });
 
 const declarationSchema = z.strictObject({
-  repairSeveral: z.boolean().default(false),
+  repairSeveral: z.boolean().default(false).describe("If true, the operator accepts each risk `several-down`."),
   restore: z
     .strictObject({
       name: z.string(),

@@ -1,5 +1,6 @@
 // Collects Quorate's resources while a program runs without the plugin, and decides whether a partial run has declared enough.
 
+import { withoutRemovedKeys } from "../core/consent/removed";
 import { convergenceError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { type PropertyMap, parseWireValue } from "../engine/property-value";
@@ -45,7 +46,10 @@ export class DeclaredResources {
     const plain = unwrapProperties(wire);
     if (plain.unknownPaths.length === 0) {
       const recorded = this.recordedAs(urn);
-      const read = readProgramInputs(plain.value, recorded ? unwrapProperties(wireInputsOf(recorded)).value : {});
+      const read = readProgramInputs(
+        withoutRemovedKeys(plain.value),
+        recorded ? unwrapProperties(wireInputsOf(recorded)).value : {},
+      );
       // At an ignored path, the CLI passes the refreshed value, such as a stopped service.
       const checked = read.kind === "valid" ? resourceType.check(resourceType.declaredInputs(read.inputs)) : read;
       if (checked.kind === "valid") wire = wrapSecrets(checked.inputs, plain);

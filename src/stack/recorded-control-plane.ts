@@ -4,6 +4,7 @@ import { isAbsolute, join } from "node:path";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
 import { declaredOnly } from "../control-plane/inputs/declared-inputs";
 import type { History } from "../control-plane/plan/history";
+import { withoutRemovedKeys } from "../core/consent/removed";
 import { type JsonObject, mapValues } from "../core/json";
 import type { Project } from "../engine/project";
 import { renderWireValue } from "../engine/property-value";
@@ -56,7 +57,8 @@ export function controlPlaneOfResource(state: ResourceState, project: Project): 
   if (type !== "ControlPlane" && type !== "StaticPod") return undefined;
   const inputs = unwrapProperties(wireInputsOf(state));
   const isSinglePod = type === "StaticPod";
-  const declared = controlPlaneSchema.parse(declaredOnly(isSinglePod ? podControlPlane(inputs.value) : inputs.value));
+  const current = withoutRemovedKeys(inputs.value);
+  const declared = controlPlaneSchema.parse(declaredOnly(isSinglePod ? podControlPlane(current) : current));
   const nodes = mapValues(declared.nodes, (node) => ({
     ...node,
     access: resolveAccessPaths(node.access, project.programDirectory),

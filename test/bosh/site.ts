@@ -29,7 +29,6 @@ const declaration: BoshDeploymentDeclaration = {
   deployment: name,
   quorumGroups: [],
   mustRun: [],
-  repairSeveral: false,
   isMassRecovery: false,
 };
 

@@ -28,7 +28,7 @@ const actions: readonly CommandAction[] = [
   { kind: "retire-node", node: "cp-2", member: { name: "cp-2", peerUrl: "https://[fd00::3]:2380" } },
   { kind: "restore-pki", node: "cp-0", paths: ["/a b", "/c"], replaceAuthorities: true },
   { kind: "restore", source: { kind: "newest-backup" }, filesOnly: true, files: "replace" },
-  { kind: "restore", source: { kind: "newest-backup" }, settings: "backup", otherCluster: true },
+  { kind: "restore", source: { kind: "newest-backup" }, settings: "backup", accept: ["roll-back-0123456789"] },
   { kind: "restore", source: { kind: "snapshot", file: "my copy.db" }, filesFrom: "latest", rollBack: true },
   { kind: "restore", source: { kind: "survivor", node: "cp-0" } },
   { kind: "restore", source: { kind: "data-directory", node: "cp-0", path: "/data/etcd" } },

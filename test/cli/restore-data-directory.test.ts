@@ -2,9 +2,11 @@
 
 import { copyFileSync, cpSync, existsSync, mkdirSync } from "node:fs";
 import { expect } from "chai";
+import { CommandConsents } from "../../src/core/consent";
 import { compareWithPeers } from "../../src/runs/restore/data-directory";
 import type { RestoreSession } from "../../src/runs/restore/session";
 import { openSource } from "../../src/runs/restore/source";
+import { givenKinds } from "../consents";
 import { declare, noHistory } from "../etcd/plan/builders";
 import { sortedEntries } from "../etcd-data/key-spaces";
 import { recordedMember, writeMember } from "../etcd-data/salvage/crashed-member";
@@ -29,7 +31,11 @@ describe("a restore from a data directory", () => {
     };
     const session = {
       context: Object.assign(new TestContext(), { cwd: pathOf("."), env: {} }),
-      options: { dataDir: "cp-0:/old", otherCluster: true, ...options },
+      options: {
+        dataDir: "cp-0:/old",
+        consents: new CommandConsents(givenKinds("foreign-source", "other-members")),
+        ...options,
+      },
       site: { controlPlane: { nodes: {} }, history: () => noHistory },
       etcd: declare(1, "systemd", { identity: "11111111-1111-4111-8111-111111111111" }),
       nodes: { copyWal },
@@ -67,7 +73,7 @@ describe("a restore from a data directory", () => {
 
   it("refuses data without the stack's kube-system [guard: restore-other-clusters-directory]", async () => {
     writeMember(pathOf("old"), member, {});
-    expect(await open({ otherCluster: false }).catch(String)).to.contain("its kube-system has the UID none");
+    expect(await open({ consents: undefined }).catch(String)).to.contain("its kube-system has the UID none");
   });
 
   it("rejects an unknown node, a relative path and a missing directory", async () => {

@@ -10,11 +10,13 @@ import { directoryStore } from "../../src/backup/stores/directory";
 import type { RestoreOptions } from "../../src/cli/restore/options";
 import { restoreFrom } from "../../src/cli/restore/run";
 import { observeSkippingHashes } from "../../src/control-plane/converge/round";
+import { mapValues } from "../../src/core/json";
+import { viewOf } from "../../src/etcd/plan/assess/views";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
-import { sourceConsents } from "../../src/runs/backup/source";
-import type { RestoreSession } from "../../src/runs/restore/session";
+import { requireShownData } from "../../src/runs/restore/replaced-data";
+import type { ObservedSession, RestoreSession } from "../../src/runs/restore/session";
 import { openSource } from "../../src/runs/restore/source";
-import { advance, type Fault, injectFault, observeNode } from "../../src/simulator";
+import { advance, createWorldFile, type Fault, injectFault, observeNode, type World } from "../../src/simulator";
 import { BackupNodes } from "../backup/create/backup-nodes";
 import { recordAt, useDirectory } from "../backup/repository/stored-backups";
 import { writeSnapshotFile } from "../backup/snapshot-file";
@@ -98,6 +100,19 @@ describe("a restore", () => {
     expect(changes).to.deep.equal([]);
   });
 
+  it("does not roll back data that changed while it waited for a confirmation [guard: roll-back-after-late-confirmation]", async () => {
+    const file = join(directory(), "world.json");
+    const nodes = mapValues(controlPlane.nodes, (node) => ({ ...node, access: { kind: "simulated", world: file } }));
+    const repaired = kubeadmWorld(1);
+    createWorldFile(file, repaired);
+    const afterPreviewOf = (world: World) => {
+      const views = [viewOf(observeNode(world, "cp-0", controlPlane))];
+      return requireShownData({ site: { controlPlane: { ...controlPlane, nodes } }, views } as ObservedSession);
+    };
+    await afterPreviewOf(repaired);
+    await expectRejection(afterPreviewOf(advance(wiped.reduce(injectFault, repaired), 5)), "blocked");
+  });
+
   async function expectRefusedForNewerBackup(options: Partial<RestoreOptions>) {
     const session = sessionOf(wiped, options);
     const path = join(directory(), "newer");
@@ -136,9 +151,6 @@ describe("a restore", () => {
     expect((await openSnapshotAt(900, ["cp-0", "cp-1"], { accept: [gone.id] })).kind).to.equal("snapshot");
     expect(await kindsOf(["cp-0", "cp-2"], { accept: [gone.id] })).to.deep.equal(["member-gone"]);
     expect(await kindsOf(["other-0"], { accept: [gone.id] })).to.deep.equal(["other-members"]);
-    const consents = sourceConsents({ otherCluster: true });
-    await openSnapshotAt(900, ["other-0"], { consents });
-    expect(consents.accepted.map(({ kind, by }) => [kind, by])).to.deep.equal([["other-members", "--other-cluster"]]);
   });
 
   it("without a project refuses a snapshot with a member on another node [guard: restore-with-nodes-left-out]", async () => {

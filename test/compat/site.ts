@@ -24,7 +24,6 @@ export const releasedStores = ["stack", "policy"].flatMap((format) =>
     release,
     format,
     path: path.join(releasesDirectory, release, "real-backups", format),
-    isUnsealed: release === "2c9218c",
   })),
 );
 export const releasedPassphrase = "fixture-backup";

@@ -30,7 +30,11 @@ export const removals: readonly { readonly facts: RegExp; readonly step: string 
     step: "#replace-a-backup-stack",
   },
   { facts: /^command restore-pki\b/, step: "#replace-restore-pki" },
-  { facts: /\ballowRollback\b|^export RollbackArgs$/, step: "#replace-the-older-consents" },
+  {
+    facts:
+      /\b(allowRollback|repairSeveral|otherCluster|replacesClusters|replaceMemberIds|accept(Authorities|Cluster|Revision)|etcdAccepted\w+|RollbackArgs)\b|--(accept-older|other-cluster|unsealed)\b/,
+    step: "#replace-the-older-consents",
+  },
   { facts: /^observation \.host\.value\.move\.isFormerAnswering\b/, step: "isFormerAnswering" },
 ];
 

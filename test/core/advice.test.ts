@@ -26,12 +26,12 @@ const withoutProject = { nodeOptions: "-n cp-0=10.0.0.10" };
 describe("advice", () => {
   it("is worded for a stack, a program and a run without a project", () => {
     const choices = [
-      { title: "keep cp-0", settings: { acceptCluster: "12e4", acceptRevision: 7, restore: undefined } },
-      { title: "from cp-1", settings: { acceptCluster: "ab", restore: { name: "first" } } },
+      { title: "keep cp-0", settings: { identity: "12e4", snapshotMaxAgeMinutes: 7, restore: undefined } },
+      { title: "from cp-1", settings: { identity: "ab", restore: { name: "first" } } },
     ];
     const all = [
       advice`set ${configKey("certificates", "{}")}, then run ${quorate("up", "--node", "a b")}`,
-      setKey("etcd.acceptCluster", "12e4@1"),
+      setKey("etcd.identity", "12e4@1"),
       advice`run ${commandFor(restoreNewestBackup)}${inProject(advice`, or ${quorate("preview")}`)}`,
       advice`run ${quorate("restore", "--files-only")}`,
       advice`add this under ${bareKey("etcd")} in ${declarationFile}${settingsBelow(choices)}; then wait`,

@@ -24,7 +24,7 @@ describe("the declaration of a fleet", () => {
     ],
     ["clusters: { a: { deployment: cf }, b: { deployment: cf } }", "deployment cf"],
     ["{ defaults: { accept: [last-copy-0a1b2c3d4e] }, clusters: { a: {} } }", "defaults.accept: "],
-    ["{ defaults: { etcd: { acceptRevision: 1 } }, clusters: { a: {} } }", "defaults.etcd.acceptRevision: "],
+    ["{ defaults: { etcd: { restore: {} } }, clusters: { a: {} } }", "defaults.etcd.restore: "],
     ["clusters: { a: { nodes: { n: { access: { director: { clientSecret: x } } } } } }", "clientSecret: "],
     [`clusters: { a: { etcd: '{"restore":{}}' } }`, "clusters.a.etcd: "],
     ["clusters: {}", "clusters: "],

@@ -177,11 +177,6 @@ export const etcdPages: readonly Readonly<Record<string, readonly TypedRow<EtcdR
       },
       { types: "quorate restore -s prod --identity backup-key.txt", shows: isRestored },
       { types: "quorate restore -s prod --identity backup-key.txt --files-only", before: loseCertificate },
-      {
-        types: "quorate restore -s prod --identity backup-key.txt --other-cluster",
-        before: loseAllData,
-        shows: isRestored,
-      },
       { types: "quorate restore -s prod --identity backup-key.txt --at", fills: endOfJournal, shows: isRestored },
     ],
     "docs/how-to/salvage.md": [

@@ -33,12 +33,12 @@ describe("a captured declaration", () => {
 
   it("keeps the stack's other settings, without --force", () => {
     const file = inStacks("Pulumi.prod.yaml");
-    write(file, "encryptionsalt: v1:x\nconfig:\n  quorate:repairSeveral: true # until the move\n");
+    write(file, "encryptionsalt: v1:x\nconfig:\n  quorate:repairsOnly: true # until the move\n");
     writeCaptured(place(false), settings, captured);
     const text = fs.readFileSync(file, "utf8");
     expect(parse(text)).to.deep.equal({
       encryptionsalt: "v1:x",
-      config: { "quorate:repairSeveral": true, ...settings },
+      config: { "quorate:repairsOnly": true, ...settings },
     });
     expect(text).to.contain("# until the move");
   });

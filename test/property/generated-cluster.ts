@@ -6,7 +6,7 @@ import type { EtcdNodeView } from "../../src/etcd/assessment";
 import type { EtcdMember } from "../../src/etcd/observation";
 import type { EtcdPlanInput } from "../../src/etcd/planning";
 import { etcdRunnerNames } from "../../src/etcd/runners";
-import { testConsents } from "../consents";
+import { severalDown } from "../consents";
 import {
   change,
   data,
@@ -135,7 +135,7 @@ export function clusterOf(spec: Spec): GeneratedCluster {
       etcd: declare(names.length, spec.runner, spec.restore === "none" ? {} : { restore: { name: "drawn", source } }),
       views,
       history: { lastRevision: spec.lastRevision, backups: [] },
-      consents: testConsents({ repairSeveral: spec.repairSeveral }),
+      consents: severalDown(spec.repairSeveral),
       manifestDirectory: "/etc/kubernetes/manifests",
       archiveDirectory: "/var/lib/quorate/archive",
       pods: Object.fromEntries(names.map((name) => [name, pod])),

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../src/control-plane/declaration";
+import { withoutRemovedKeys } from "../../src/core/consent/removed";
 import { intendedPod } from "../../src/nodes/observation";
 import { intactOutput, parse, sample, sampleNames } from "../control-plane/probe/probe-properties";
 import { renderSections, sectionsOf } from "./probe-text";
@@ -30,7 +31,7 @@ export const unitProbes: readonly RecordedProbe[] = readdirSync(directory)
     return {
       name: `etcd units: ${file.replace(".json.gz", "")}`,
       runner: "systemd",
-      controlPlane: controlPlaneSchema.parse(controlPlane),
+      controlPlane: controlPlaneSchema.parse(withoutRemovedKeys(controlPlane)),
       printed: Object.fromEntries(
         Object.entries(printed).map(([node, output]) => [node, Buffer.from(output).toString("latin1")]),
       ),

@@ -38,15 +38,16 @@ A run's own steps do not end its consents. The IDs of a restore stay valid until
 
 ## Risks
 
-Some flags and keys accept risks without an ID. They are listed with each risk. Prefer the ID: a flag or key may accept more than you have read.
+Only its ID accepts a risk, and \`--node\` only selects. A few options request the very outcome that a risk describes, such as
+\`--files replace\`. That risk then needs no ID, and the plan still lists it. These options are named below.
 
 Settings that state a fact, such as \`retire --gone\` or a file's \`retiredKeys\`, have no ID. Neither has \`--force\`, which changes no node.`;
 
 export function consentsPage(): string {
   const sections = Object.entries(riskTable)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([kind, { meaning, facts, outage, aliases }]) => {
-      const others = aliases.map(({ name, scope }) => `- Also accepted by \`${name}\`: ${scope}.`);
+    .flatMap(([kind, { meaning, facts, outage, requests = [] }]) => {
+      const others = requests.map(({ name, scope }) => `- Requested by \`${name}\`${scope ? `, ${scope}` : ""}.`);
       const ends = outage.length === 0 ? [] : [`- It also ends with: ${outage.join(", ")}.`];
       return [`### ${kind}`, meaning, [`- The ID covers ${facts}.`, ...ends, ...others].join("\n")];
     });

@@ -96,7 +96,7 @@ function findOlderData(
   if (olderBackups.some((backup) => backup.clusterId === clusterId))
     return refuse(`etcd has the ID of the earlier cluster ${clusterId} and is at revision ${revision}, but ${newest}`);
   // A restore changes the cluster ID too, but it raises the revision (from etcd 3.5.10 on), and it is declared or recorded.
-  const isKnown = [recorded?.clusterId, etcd.acceptCluster, ...restoredClusterIds(etcd)].includes(clusterId);
+  const isKnown = [recorded?.clusterId, ...restoredClusterIds(etcd)].includes(clusterId);
   // guard: back-up-unknown-single-member
   if (members.length === 1 && !isKnown)
     return refuse(`the only member has started a new cluster ${clusterId} at revision ${revision}, but ${newest}`);

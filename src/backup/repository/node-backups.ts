@@ -33,9 +33,6 @@ export type NodeBackup =
 export interface BackupSecrets {
   readonly identities: readonly string[];
   readonly passphrase?: string | undefined;
-  /** Accepts an encrypted backup of the first release, which has no seal. */
-  readonly isUnsealed?: boolean | undefined;
-  /** Absent if the command has no --accept. */
   readonly consents?: CommandConsents | undefined;
   /** The passphrase may be meant for another backup that the same command opens. */
   readonly isPassphraseOptional?: boolean | undefined;
@@ -151,10 +148,9 @@ async function hintFor(folder: string): Promise<Advice> {
 
 /** Returns the backup with a record that the passphrase vouches for, if one is given. @throws RecoveryError if it does not. */
 export async function authenticate(backup: NodeBackup, secrets: BackupSecrets): Promise<NodeBackup> {
-  const { passphrase, isUnsealed = false, isPassphraseOptional = false } = secrets;
+  const { passphrase, isPassphraseOptional = false } = secrets;
   if (isPassphraseOptional && (backup.kind === "policy" || !backup.record.isEncrypted)) return backup;
-  if (backup.kind === "stack")
-    return { ...backup, record: await verifyRecord(backup, passphrase, isUnsealed, secrets.consents) };
+  if (backup.kind === "stack") return { ...backup, record: await verifyRecord(backup, passphrase, secrets.consents) };
   // guard: passphrase-for-policy-backup
   if (passphrase !== undefined)
     throw inputError(`a passphrase was given, but backup ${backup.id} belongs to a backup policy`, {

@@ -8,7 +8,6 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { ChecksumStream, transferBufferBytes } from "../../adapters/checksum-stream";
 import { throwIfFull } from "../../adapters/disk-full";
-import { advice } from "../../core/advice";
 import { CommandConsents } from "../../core/consent";
 import { requireAccepted } from "../../core/consent/require";
 import { dayOf } from "../../core/consent/scope";
@@ -28,8 +27,7 @@ export interface StackBackup {
 export async function verifyRecord(
   { folder, record }: StackBackup,
   passphrase: string | undefined,
-  unsealed: boolean,
-  consents?: CommandConsents,
+  consents = new CommandConsents(),
 ): Promise<BackupRecord> {
   if (passphrase === undefined) return record;
   // guard: stack-backup-unencrypted
@@ -47,10 +45,11 @@ export async function verifyRecord(
   const summary = `use the backup of ${record.takenAt}, whose origin cannot be verified`;
   const scope = { cluster: record.clusterId, day: dayOf(Date.now() / 1000) };
   const risk = { kind: "unsealed-backup", where: "", facts: { source: JSON.stringify(record) }, summary } as const;
+  const own = consents.about(scope);
   // guard: stack-backup-without-seal
-  requireAccepted((consents ?? new CommandConsents()).about(scope).withRestore({ unsealed }), [risk], (accept) =>
+  requireAccepted(own, [risk], () =>
     inputError(`cannot verify the origin of the backup in ${folder}: backup.json.seal not found`, {
-      hint: advice`use a newer backup, or ${consents === undefined ? "add --unsealed" : accept} if an older quorate version created this one and no other user can write to the directory`,
+      hint: `use a newer backup, or add --accept ${own.name(risk).id} if an older quorate version created this one and no other user can write to the directory`,
     }),
   );
   return record;

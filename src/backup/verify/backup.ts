@@ -168,7 +168,7 @@ async function openBackup(
     await fetchPart(backup, undefined, secrets, snapshotFile);
     nodes = await readNodeFiles(backup, secrets);
   } catch (error) {
-    if (!isRecoveryError(error) || error.code !== "input") throw error;
+    if (!isRecoveryError(error) || error.code !== "input" || error.risks !== undefined) throw error;
     // A store that denies access fails with the same code. It fails here again, and is not reported as damage.
     const damage = await findDamage(backup);
     return damaged(backup, damage.length > 0 ? damage.join("; ") : error.message);

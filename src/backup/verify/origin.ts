@@ -89,7 +89,7 @@ function memberFindings(
   const isDeclared = (members: SnapshotMembers) => listsDeclaredMembers(members, etcd, recordedId);
   const foreign = (evidence: string) =>
     fault("backup-other-cluster", record.id, `the backup may be from another cluster: ${evidence}`, {
-      nextStep: advice`give each control plane its own store in ${bareKey("backupPolicy")}, then run ${quorate("backup", "create")}; if this cluster has moved to other machines, ${quorate("restore", "--other-cluster")} accepts the backup`,
+      nextStep: advice`give each control plane its own store in ${bareKey("backupPolicy")}, then run ${quorate("backup", "create")}; if this cluster has moved to other machines, ${quorate("restore")} asks whether to use the backup`,
     });
   const listed = opened ?? (record.identity && membersOf(record.identity));
   if (listed !== undefined && isDeclared(listed)) return [];

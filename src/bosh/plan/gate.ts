@@ -22,11 +22,11 @@ import { trialHazards } from "./trial";
 type GatedInstance = DeploymentCase & DiagnosedInstance;
 
 export function consentsOf({ declaration, observation }: DeploymentCase): Consents {
-  const { accept, repairSeveral, deployment } = declaration;
+  const { accept, deployment } = declaration;
   const { directorUuid, lastRepairId, quorums, lasting } = observation;
   const times = [...quorums.values()].flatMap((own) => (own.kind === "known" ? (own.timeSeconds ?? []) : []));
   const scope = { cluster: `${directorUuid} ${deployment}`, day: dayOf(...times), machines: `${lastRepairId}` };
-  return new Consents(scope, { accept, repairSeveral, mustRun: declaration.mustRun.map(instanceName), lasting });
+  return new Consents(scope, { accept, mustRun: declaration.mustRun.map(instanceName), lasting });
 }
 
 /** Returns the instances whose steps must not run, by name, each with its blockers. The deployment's name stands for its own steps. */

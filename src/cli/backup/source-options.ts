@@ -11,7 +11,8 @@ export function withStore(command: Command): Command {
 }
 
 export function withSourceOptions(command: Command): Command {
-  return withStore(withIdentity(command))
-    .option("--passphrase-file <file>", "file with the passphrase of a backup stack's encrypted backup")
-    .option("--unsealed", "accept an encrypted backup of the first release, whose origin cannot be verified");
+  return withStore(withIdentity(command)).option(
+    "--passphrase-file <file>",
+    "file with the passphrase of a backup stack's encrypted backup",
+  );
 }

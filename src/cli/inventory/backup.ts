@@ -13,7 +13,7 @@ import { type CommandContext, locate } from "../context";
 import { acceptOption } from "../options/accept";
 import { withIdentity } from "../options/identity";
 
-export type BackupOptions = SiteOptions & Pick<BackupSource, "identity" | "otherCluster" | "accept">;
+export type BackupOptions = SiteOptions & Pick<BackupSource, "identity" | "accept">;
 
 export function withBackupOptions(command: Command): Command {
   command
@@ -23,8 +23,7 @@ export function withBackupOptions(command: Command): Command {
     )
     .option("--at <time>", 'like --backup, for the state at this time, such as 14:02, "10m ago" or an ISO 8601 time')
     .option("--files-from <backup>", 'take only the certificates from a Quorate backup: its ID, or "latest"')
-    .addOption(acceptOption())
-    .option("--other-cluster", "accept a backup whose members are not the inventory's etcd hosts");
+    .addOption(acceptOption());
   return withIdentity(withSite(command));
 }
 
@@ -39,7 +38,7 @@ export async function findBackupSource(
       hint: "--backup and --at supply the data and the certificates; for only the certificates, pass either --files-from or --pki-backup",
     });
   if (!usesBackup(options)) {
-    const unused = (["identity", "stack", "controlPlane", "otherCluster", "accept"] as const).find(
+    const unused = (["identity", "stack", "controlPlane", "accept"] as const).find(
       (name) => options[name] !== undefined,
     );
     if (unused === undefined) return undefined;

@@ -42,8 +42,7 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--finish", "finish the interrupted restore that the nodes record")
     .option("--go-back", "return to the data from before that restore")
     .addOption(acceptOption())
-    .option("--roll-back", "replace the data on the nodes even if it is newer or etcd has a quorum")
-    .option("--other-cluster", "accept missing members and a source from another cluster; prefer --accept")
+    .option("--roll-back", "replace the data that the preview shows, even if it is newer or etcd has a quorum")
     .option("--disable-etcd-auth", "restore the data with etcd's authentication turned off")
     .addOption(
       new Option("--files <which>", "which of a backup's certificates and settings to write to the nodes")

@@ -20,6 +20,7 @@ import {
   placeReplacedData,
   type ReplacedData,
   requireCopy,
+  requireShownData,
 } from "../../runs/restore/replaced-data";
 import { stackEngine } from "../../stack/choose-engine";
 import { forgetPendingRestore } from "../../stack/pending-restore";
@@ -42,6 +43,7 @@ export async function restoreEtcd(
   return runPlan(session, { restore }, async (update, signal, shown) => {
     // A consent by ID may have come from the prompt, so only the preview shows that this is a rollback.
     if (restore.source.kind === "snapshot" && isRollBackById(shown)) requireCopy(session, currentFile);
+    if (session.options.rollBack === true && session.options.yes !== true) await requireShownData(session);
     let isKept = await keepReplacedData(session, restore, place, currentFile);
     if (isKept) print(`The data from before the restore is saved in ${place.file}`);
     const result = await update();

@@ -24,6 +24,7 @@ import { findStack, withPassphrase } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import { observedViews } from "../../etcd/assessment";
 import type { EtcdRestore } from "../../etcd/declaration";
+import { acceptsRollBack } from "../../etcd/plan/assess/roll-back";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { hasUsableData } from "../../etcd/plan/restore/held-data";
 import type { NodeObservation } from "../../nodes/observation";
@@ -123,7 +124,13 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
       source = await openSource(own, point, (wish) => (observing = observe(wish)));
       const observations = await (observing ?? observe());
       refuseLoggedNodes(findLoggedNodes(observations, consents));
-      return { found, source, observations, named: nameRestore(own, source, observations) };
+      const mayRollBack = source.kind === "snapshot" && options.filesOnly !== true;
+      const agreed = {
+        ...found,
+        ...(mayRollBack && acceptsRollBack(consents, observations.map(viewOf)) && { rollBack: true }),
+      };
+      const named = nameRestore({ ...own, options: { ...own.options, ...agreed } }, source, observations);
+      return { found: agreed, source, observations, named };
     });
     const consented = { accept, ...acceptedField([...(options.accepted ?? []), ...accepted]) };
     const agreed = { ...session, options: { ...options, ...opened?.found, ...consented } };

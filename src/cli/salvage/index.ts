@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { withSite } from "../backup/site";
 import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, runCommand } from "../context";
+import { acceptOption } from "../options/accept";
 import { OldSpelling } from "../options/old-spelling";
 import type { SalvageOptions } from "./options";
 
@@ -17,6 +18,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--backup <backup>", 'fill gaps from a snapshot file, or a backup: its ID, its directory or "latest"')
     .option("--wal-dir <dir>", "a copy of the WAL directory, if etcd ran with --wal-dir")
     .option("--keep-missing", "keep the backup's value of keys that were either deleted or lost")
+    .addOption(acceptOption())
     .option("-j, --json", "print the result as JSON");
   withSite(withSourceOptions(command))
     .addHelpText(

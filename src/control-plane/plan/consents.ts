@@ -4,7 +4,6 @@ import { Consents } from "../../core/consent";
 import type { GivenConsents } from "../../core/consent/row";
 import { dayOf, digestOf, type Scope } from "../../core/consent/scope";
 import { observedViews } from "../../etcd/assessment";
-import { parseHexId } from "../../etcd/member-id";
 import { etcdScope } from "../../etcd/plan/assess/consent-scope";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
@@ -24,8 +23,6 @@ export function consentsOf(input: ScopeInput, ofRun: GivenConsents = {}): Consen
   const { controlPlane } = input;
   return new Consents(scopeOf(input), {
     accept: controlPlane.accept,
-    repairSeveral: controlPlane.repairSeveral,
-    replaceMemberIds: controlPlane.etcd?.replaceMemberIds?.map(parseHexId),
     ...ofRun,
   });
 }

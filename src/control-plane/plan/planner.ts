@@ -6,6 +6,7 @@
 
 import { type Audience, allWorded } from "../../core/advice";
 import { type Consents, withAccepted } from "../../core/consent";
+import type { GivenConsents } from "../../core/consent/row";
 import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import { planEtcd } from "../../etcd/plan/plan";
@@ -66,6 +67,7 @@ export interface PlannerParts {
   readonly planEtcd?: EtcdPlanner | undefined;
   /** Lets a faulty planner's steps reach the checkers. */
   readonly skipsGate?: boolean | undefined;
+  readonly rehearsed?: GivenConsents["rehearsed"];
 }
 
 export interface PlannerOptions
@@ -167,7 +169,7 @@ export class Planner {
     const { controlPlane, request } = this.options;
     const restore = { isCommand: request !== undefined };
     const input = { controlPlane, observations, history: this.memory.recorded };
-    return consentsOf(input, { restore, lasting: this.lasting });
+    return consentsOf(input, { restore, lasting: this.lasting, rehearsed: this.options.parts?.rehearsed });
   }
 
   private decide({ controlPlane, comparison }: Round, progress: Progress): readonly Decision[] {

@@ -77,7 +77,7 @@ export class Consents {
   accepts(current: Risk): boolean {
     const risk = this.given.lasting?.risks.find((accepted) => remainsOf(current, accepted)) ?? current;
     const given = this.findGiven(risk);
-    const by = given === undefined ? aliasFor(risk, this.given) : "accept";
+    const by = given === undefined ? requestFor(risk, this.given) : "accept";
     if (by === undefined) return false;
     const named = given ?? nameRisk(risk, this.firstScope);
     this.used.set(named.id, { ...named, by });
@@ -95,7 +95,8 @@ export class Consents {
 
   /** Yesterday's ID counts too, so that midnight ends no consent that was just given. */
   private findGiven(risk: Risk): NamedRisk | undefined {
-    const { accept = [] } = this.given;
+    const { accept = [], rehearsed } = this.given;
+    if (rehearsed?.(risk) === true) return nameRisk(risk, this.firstScope);
     if (accept.length === 0) return undefined;
     return this.scopes
       .flatMap((scope) => (scope.day === undefined ? [scope] : [scope, { ...scope, day: scope.day - 1 }]))
@@ -117,8 +118,8 @@ function remainsOf<Kind extends RiskKind>(risk: Risk<Kind>, accepted: Risk): boo
   return riskTable[risk.kind].remainsOf?.(risk, accepted) === true;
 }
 
-function aliasFor<Kind extends RiskKind>(risk: Risk<Kind>, given: GivenConsents): string | undefined {
-  return riskTable[risk.kind].aliases.find((alias) => alias.covers(risk, given))?.name;
+function requestFor<Kind extends RiskKind>(risk: Risk<Kind>, given: GivenConsents): string | undefined {
+  return riskTable[risk.kind].requests?.find((request) => request.covers(risk, given))?.name;
 }
 
 /** Returns the plan with these accepted risks added to its own. */

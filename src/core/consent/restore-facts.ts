@@ -1,4 +1,4 @@
-// The facts of a restore's risks, and the flags and keys that can accept them.
+// The facts of a restore's risks, and the options that request them.
 
 /** `source` identifies the data or the backup that is restored. */
 export interface RestoreRiskFacts {
@@ -11,6 +11,7 @@ export interface RestoreRiskFacts {
     /** True if the restore was declared for an earlier outage. */
     readonly isLeftOver: boolean;
   };
+  "roll-back": { readonly clusters: readonly string[] };
   "repeat-restore": { readonly name: string };
   "member-gone": { readonly peerUrl: string };
   "other-members": { readonly source: string; readonly declared: readonly string[] };
@@ -22,10 +23,8 @@ export interface RestoreRiskFacts {
   "disable-etcd-auth": { readonly source: string };
 }
 
-/** What the aliases need to know about discarded data. It can change during a restore, so the ID does not cover it. */
+/** What a request needs to know about discarded data. It can change during a restore, so the ID does not cover it. */
 export interface DiscardDetails {
-  /** The source's revision, if the data is a later state of the source's cluster that a revision can give up. */
-  readonly behindAt: number | undefined;
   /** True if the data is only what clients wrote to an emptied member. */
   readonly isRefilled: boolean;
 }
@@ -34,12 +33,6 @@ export interface RestoreConsents {
   /** Set if the restore comes from a command. Otherwise it is declared. */
   readonly isCommand?: boolean | undefined;
   readonly replacesClusters?: readonly string[] | undefined;
-  /** The cluster that `etcd.acceptCluster` names. */
-  readonly keptCluster?: string | undefined;
-  /** Absent once an earlier run has used it. */
-  readonly acceptRevision?: number | undefined;
-  readonly otherCluster?: boolean | undefined;
-  readonly unsealed?: boolean | undefined;
   readonly disableEtcdAuth?: boolean | undefined;
   readonly files?: string | undefined;
   readonly settings?: string | undefined;

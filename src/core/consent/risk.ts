@@ -21,7 +21,7 @@ interface RiskFacts extends RestoreRiskFacts {
     readonly joining?: readonly string[];
     /** Tells this outage from a later one of the same members. */
     readonly outage: string;
-    /** Set if the members are down because the declaration has restored or adopted this cluster. */
+    /** Set if the members are down because the run has restored or adopted this cluster. */
     readonly follows?: "restore" | "adoption" | undefined;
   };
   "defeated-remedy": { readonly code: string; readonly vms: readonly string[] };
@@ -105,7 +105,7 @@ export const namedRiskSchema = z.object({
 export type NamedRisk = Readonly<z.infer<typeof namedRiskSchema>>;
 
 export const acceptedRiskSchema = namedRiskSchema.extend({
-  by: z.string().describe("The flag or key that accepted the risk, such as accept or --roll-back."),
+  by: z.string().describe("`accept` for an ID, or the option that requested the outcome, such as --roll-back."),
 });
 
 export type AcceptedRisk = Readonly<z.infer<typeof acceptedRiskSchema>>;

@@ -1,4 +1,4 @@
-// The types of the table of risks: a row, and the consents that its aliases read.
+// The types of the table of risks: a row, and the consents that its requests read.
 
 import type { RestoreConsents } from "./restore-facts";
 import type { Risk, RiskKind } from "./risk";
@@ -16,22 +16,17 @@ export interface GivenConsents {
   readonly restore?: RestoreConsents | undefined;
   readonly accept?: readonly string[] | undefined;
   readonly lasting?: LastingConsents | undefined;
-  readonly repairSeveral?: boolean | undefined;
   readonly mustRun?: readonly string[] | undefined;
-  readonly acceptOlder?: boolean | undefined;
-  /** The next two are `etcd.acceptCluster` and `etcd.acceptRevision`, if they have selected the cluster that the plan keeps. */
-  readonly keptCluster?: string | undefined;
-  readonly keptRevision?: number | undefined;
-  readonly replaceMemberIds?: readonly (string | undefined)[] | undefined;
-  readonly acceptAuthorities?: readonly string[] | undefined;
+  /** Stands in for the IDs that the operator of a rehearsal would copy from each refusal. */
+  readonly rehearsed?: ((risk: Risk) => boolean) | undefined;
 }
 
-/** A flag or key that accepts risks without naming their IDs. */
-export interface Alias<Kind extends RiskKind> {
+/** An option that asks for the very outcome that a risk describes, so that the risk needs no ID. */
+interface Request<Kind extends RiskKind> {
   /** As the operator writes it. */
   readonly name: string;
-  /** Which risks of this kind it accepts, for the reference page. */
-  readonly scope: string;
+  /** Which risks of this kind it covers, for the reference page. Default: all. */
+  readonly scope?: string;
   covers(risk: Risk<Kind>, given: GivenConsents): boolean;
 }
 
@@ -42,7 +37,7 @@ export interface Row<Kind extends RiskKind> {
   readonly facts: string;
   /** What else ends a consent. Empty only if one of the facts dates the event, such as the time at which a file was changed. */
   readonly outage: readonly OutageMark[];
-  readonly aliases: readonly Alias<Kind>[];
+  readonly requests?: readonly Request<Kind>[];
   /** Only for a risk whose facts the accepted steps change. Checks whether `risk` is what remains of `accepted`, in the same run. */
   remainsOf?(risk: Risk<Kind>, accepted: Risk): boolean;
 }

@@ -1,26 +1,13 @@
-// The one table of risks, and of the flags and keys that accept them.
-// The keys that name a cluster, a revision, a member or a CA are also inputs of the assessment. No rule reads the others.
+// The one table of risks. Only a risk's ID accepts it, unless an option requests that very outcome.
 
 import { restoreRows } from "./restore-risks";
-import type { Risk, RiskKind } from "./risk";
-import type { GivenConsents, Row } from "./row";
+import type { RiskKind } from "./risk";
+import type { Row } from "./row";
 import { ofMachines } from "./scope";
 
 const ofAdoption = {
   facts: "the kept cluster, the other clusters on the nodes, and the cluster and revision in the stack's state",
   outage: ["day"] as const,
-  aliases: [
-    {
-      name: "etcd.acceptCluster",
-      scope: "for the cluster that it names, which for an emptied cluster takes the new UID of kube-system",
-      covers: (_risk: Risk, { keptCluster }: GivenConsents): boolean => keptCluster !== undefined,
-    },
-    {
-      name: "etcd.acceptRevision",
-      scope: "once, for a cluster that was restored by hand or has no kube-system",
-      covers: (_risk: Risk, { keptRevision }: GivenConsents): boolean => keptRevision !== undefined,
-    },
-  ],
 };
 
 export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
@@ -29,23 +16,21 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning: "A step disturbs something that works, although no fault, edit or drift calls for it.",
     facts: "the process, VM or data as it is now",
     outage: ofMachines,
-    aliases: [],
   },
   "several-down": {
     meaning:
       "Members of etcd are repaired one at a time while several are down. Their common cause could take down another one, and the quorum with it. The consent lasts to the end of the run, unless another member fails.",
     facts: "the failed members, with their IDs and data or their VMs",
     outage: ofMachines,
-    aliases: [
-      { name: "repairSeveral", scope: "in every outage", covers: (_, { repairSeveral }) => repairSeveral === true },
+    requests: [
       {
         name: "etcd.restore",
         scope: "in the cluster that it restored",
         covers: ({ facts }) => facts.follows === "restore",
       },
       {
-        name: "etcd.acceptCluster",
-        scope: "until the other nodes have rejoined",
+        name: "adoption",
+        scope: "in the run that adopts a cluster, so that the other nodes rejoin it",
         covers: ({ facts }) => facts.follows === "adoption",
       },
     ],
@@ -60,7 +45,6 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
       "A BOSH VM is rebooted or replaced, although the diagnosis says that this will not help. It is tried on one VM first.",
     facts: "the cause and the VMs",
     outage: ofMachines,
-    aliases: [],
     remainsOf: ({ where, facts }, first) =>
       first.kind === "defeated-remedy" && first.where === where && first.facts.code === facts.code,
   },
@@ -68,14 +52,12 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning: "A repair that did not help one BOSH VM is tried on the next. The first VM goes last.",
     facts: "the instance that was not helped, and its VM",
     outage: ofMachines,
-    aliases: [],
   },
   "needed-vote": {
     meaning:
       "A BOSH VM is rebooted or replaced, although its member may vote and the group has no quorum without it. Its persistent disk is kept.",
     facts: "the VM and the step; for a reboot, also the last task that repaired an instance",
     outage: ["day"],
-    aliases: [],
     remainsOf: ({ where, facts }, first) =>
       first.kind === "needed-vote" && first.where === where && first.facts.incarnation === facts.incarnation,
   },
@@ -84,7 +66,7 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
       "A BOSH instance that an unfinished task left stopped is started, although a later task may have been meant to keep it stopped.",
     facts: "the instance and both tasks",
     outage: [],
-    aliases: [
+    requests: [
       {
         name: "mustRun",
         scope: "for the listed instances",
@@ -97,13 +79,6 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
       "etcd is backed up although it has less data than before. That backup becomes the newest, and retention can later remove those with the lost data.",
     facts: "the newest backup and the recorded revision",
     outage: ["day", "data"],
-    aliases: [
-      {
-        name: "--accept-older",
-        scope: "in that `backup create`",
-        covers: (_, { acceptOlder }) => acceptOlder === true,
-      },
-    ],
   },
   "adopt-cluster": {
     meaning:
@@ -128,102 +103,76 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
       "The stack adopts a new CA or service account key. Kubeconfigs, workers and tokens that depend on the old one stop working.",
     facts: "the new keys and the recorded ones",
     outage: ["day"],
-    aliases: [
-      {
-        name: "certificates.acceptAuthorities",
-        scope: "for the keys that it lists",
-        covers: ({ facts }, { acceptAuthorities = [] }) => facts.keyIds.every((id) => acceptAuthorities.includes(id)),
-      },
-    ],
   },
   "replace-member": {
     meaning:
       "An etcd member is replaced without proof that its data is damaged, or without a copy of data that differs.",
     facts: "the member's ID, and the revision at which it fails to start",
     outage: ofMachines,
-    aliases: [
-      {
-        name: "etcd.replaceMemberIds",
-        scope: "for the members that it lists",
-        covers: ({ facts }, { replaceMemberIds = [] }) => replaceMemberIds.includes(facts.memberId),
-      },
-    ],
     remainsOf: ({ facts }, first) => first.kind === "replace-member" && first.facts.memberId === facts.memberId,
   },
   "former-host": {
     meaning: "A working manifest, file or certificate is changed to name a host that is no longer an etcd member.",
     facts: "the file and when it was changed, the hosts, and etcd's member list",
     outage: ofMachines,
-    aliases: [],
   },
   "former-address": {
     meaning:
       "A member moves to a new address, although a copy of its node may still have the old one. That copy would vote as the same member.",
     facts: "both addresses, and whether a machine answers at the old one",
     outage: ofMachines,
-    aliases: [],
   },
   "last-copy": {
     meaning: "A step stops the last working copy of a service that normally has several.",
     facts: "the running process or VM",
     outage: ofMachines,
-    aliases: [],
   },
   "data-switch": {
     meaning: "etcd starts on another directory than the one that it last used, which may have newer data.",
     facts: "both directories, and when the manifest was changed",
     outage: [],
-    aliases: [],
   },
   "unproven-manifest": {
     meaning: "A running pod gets a manifest that has failed on another node, or may have.",
     facts: "the running container, and the other node",
     outage: ofMachines,
-    aliases: [],
   },
   unverified: {
     meaning: "A manifest or encryption configuration that was found in a broken cluster replaces one that works.",
     facts: "the running container",
     outage: ofMachines,
-    aliases: [],
   },
   "rejected-file": {
     meaning: "A file is written again, although its reader failed with it and it was taken back.",
     facts: "the failed attempt",
     outage: [],
-    aliases: [],
   },
   "restart-without-peers": {
     meaning: "A working program restarts to load a file, while another node could not take over.",
     facts: "the file, the unhealthy node, and the running processes",
     outage: ofMachines,
-    aliases: [],
   },
   "untested-edit": {
     meaning:
       "An edit of the kubelet or the runtime goes to a further node. It can break pods, which `up` does not test.",
     facts: "the live file and the edit",
     outage: [],
-    aliases: [],
   },
   "revert-setting": {
     meaning: "A pod goes back to an older version, or loses a flag that stored data or issued tokens depend on.",
     facts: "both values, and when the manifest was changed",
     outage: [],
-    aliases: [],
   },
   "revert-file": {
     meaning: "A working file is reverted that an upgrade, a change of members or a person has rewritten.",
     facts: "the live file",
     outage: [],
-    aliases: [],
   },
   "revert-change": {
     meaning:
       "A working manifest, or the tighter mode or owner of a node's files, is reverted. The change may be deliberate, and `up` cannot check what depends on it.",
     facts: "the manifest or the files, and when each was changed",
     outage: [],
-    aliases: [],
     remainsOf: ({ where, facts }, first) =>
       first.kind === "revert-change" &&
       first.where === where &&
@@ -234,12 +183,10 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
       "sudo copies what Quorate transfers to its I/O log or to a log server. Readers of that log get the private keys, etcd's data and the passwords.",
     facts: "the machine, by its host name and machine ID",
     outage: [],
-    aliases: [],
   },
   "overwrite-key": {
     meaning: "A valid key, CA or encryption configuration is replaced by the declared one.",
     facts: "the live file",
     outage: [],
-    aliases: [],
   },
 };

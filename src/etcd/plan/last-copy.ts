@@ -36,7 +36,7 @@ export function withLastCopyRescue<T extends PlanPart>(planning: Planning, part:
 }
 
 function lastCopyBlocker(planning: Planning): EtcdBlocker {
-  const restore = quorate("restore", "--snapshot", "FILE", "--roll-back");
+  const restore = quorate("restore", "--snapshot", "FILE");
   const hasOtherFiles = planning.assessment.members.some(({ node }) => runsBesideCopy(etcdOf(planning, node)));
   const restart = hasOtherFiles
     ? "; if the data directory now has the data that you want, restart etcd after the copy instead"

@@ -37,7 +37,7 @@ export function assess(given: EtcdPlanInput): Planning {
   const views = [...merged.views].sort((a, b) => (a.node < b.node ? -1 : 1));
   const routed = { ...merged, views: discardMisroutedAnswers(merged.etcd, views) };
   const input = withAcceptedRollBack({ ...routed, views: discardStaleCopies(routed) });
-  const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
+  const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts, input.damagedIds);
   return planningOf(input, assessment);
 }
 
@@ -101,9 +101,7 @@ function withAcceptedReplacements(given: EtcdPlanInput, planning: Planning): Pla
       const id = etcdOf(planning, node)?.data.identity?.memberId;
       return id !== undefined && given.consents.accepts(replacementRisk(planning, node, id)) ? [id] : [];
     });
-  if (accepted.length === 0) return planning;
-  const replaceMemberIds = [...(given.etcd.replaceMemberIds ?? []), ...accepted];
-  return assess({ ...given, etcd: { ...given.etcd, replaceMemberIds } });
+  return accepted.length === 0 ? planning : assess({ ...given, damagedIds: accepted });
 }
 
 function planMembers(planning: Planning): MembersPlan {

@@ -5,7 +5,6 @@ import { basename } from "node:path";
 import { advice, quorate } from "../../core/advice";
 import { reportsInconsistency } from "../../nodes/etcd/log";
 import { type AssessedMember, observedViews } from "../assessment";
-import { isListedForReplacement } from "../declaration";
 import type { EtcdBlocker } from "../etcd-plan";
 import { copyPath } from "../local-copy";
 import { isSameId, type MemberId } from "../member-id";
@@ -109,7 +108,7 @@ export function copyAllVariants(planning: QuorumPlanning): readonly EtcdStep[] {
 
 function differs(planning: QuorumPlanning, member: AssessedMember, id: MemberId): boolean {
   // The operator has chosen to replace this member. This is also the way forward when its data cannot be copied.
-  if (isListedForReplacement(planning.input.etcd, id)) return false;
+  if (planning.input.damagedIds?.includes(id)) return false;
   if (member.state === "corrupt") return true;
   if (member.state !== "quarantined" && member.state !== "crash-looping") return false;
   const log = etcdOf(planning, member.node)?.logTail ?? [];

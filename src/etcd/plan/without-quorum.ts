@@ -10,7 +10,7 @@ import { etcdOf, hasNeverJoined, type Planning } from "../planning";
 import { startMember } from "../steps/start-member";
 import { stopMember } from "../steps/stop-member";
 import { waitForMember } from "../steps/wait-for-member";
-import { acceptedRevision, isRestoreLeftOver } from "./assess/cluster-identity";
+import { isRestoreLeftOver } from "./assess/cluster-identity";
 import { findForeignCluster } from "./assess/foreign-cluster";
 import { minimumRevisionOf } from "./assess/minimum-revision";
 import { diskFullBlocker } from "./disk-space";
@@ -164,7 +164,7 @@ function mustStartFirst(
   const goal = restoreGoal(planning, restore);
   if (intact.some((seen) => isRestoredData(seen, goal))) return goal.nodes.length > 1;
   const { source } = restore;
-  if (source.kind === "survivor" || acceptedRevision(etcd, history) !== undefined) return false;
+  if (source.kind === "survivor") return false;
   return source.revision < (minimumRevisionOf(etcd, history) ?? 0);
 }
 

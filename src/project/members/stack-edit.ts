@@ -1,6 +1,7 @@
 // Collects changes to the stack config file and manifests, and checks that the result is valid.
 
 import { advice, quorate } from "../../core/advice";
+import { withoutRemovedKeys } from "../../core/consent/removed";
 import { inputError } from "../../core/errors";
 import { type JsonValue, parsedJson } from "../../core/json";
 import { plainMessages } from "../../core/mistake";
@@ -50,7 +51,10 @@ export class StackEdit {
       throw inputError(`cannot change members: ${this.config.path} does not declare quorate:etcd`, {
         hint: advice`run ${quorate("capture")} to declare it; if the nodes come from an inventory or fleet.yaml, edit that file instead`,
       });
-    const parsed = etcdDeclarationSchema.safeParse(declared, plainMessages);
+    const parsed = etcdDeclarationSchema.safeParse(
+      withoutRemovedKeys({ etcd: declared as JsonValue }).etcd,
+      plainMessages,
+    );
     if (parsed.success) return parsed.data;
     throw inputError("quorate:etcd would be invalid; nothing was changed", {
       problems: parsed.error.issues.map((issue) => `${["quorate:etcd", ...issue.path].join(".")}: ${issue.message}`),

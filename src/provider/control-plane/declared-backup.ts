@@ -12,6 +12,7 @@ import { keyIdsIn } from "../../certificates/key-material";
 import { isCaCertificatePath } from "../../certificates/rules";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { advice, inProgram, quorate } from "../../core/advice";
+import { CommandConsents } from "../../core/consent";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import type { BackupSource } from "../../etcd/backup-source";
@@ -36,7 +37,7 @@ export function openDeclaredBackup(controlPlane: ControlPlaneDeclaration, source
 }
 
 async function open(controlPlane: ControlPlaneDeclaration, source: BackupSource): Promise<Source> {
-  const { id = "", at, privateKey, passphrase, files: mode = "missing", settings, node, replacesClusters } = source;
+  const { id = "", at, privateKey, passphrase, files: mode = "missing", settings, node } = source;
   const { env } = process;
   if ((controlPlane.backupPolicy ?? controlPlane.backups) === undefined)
     throw inputError("etcd.restore names a backup, but the control plane declares no store", {
@@ -46,7 +47,7 @@ async function open(controlPlane: ControlPlaneDeclaration, source: BackupSource)
     privateKey === undefined
       ? readIdentities({ cwd: env.PWD ?? process.cwd(), env }, {})
       : privateKeysIn(privateKey, "etcd.restore.source.privateKey");
-  const secrets = { identities, passphrase };
+  const secrets = { identities, passphrase, consents: new CommandConsents({ accept: controlPlane.accept }) };
   const places = placesOf(controlPlane, env);
   const request: DataRequest = at === undefined ? { kind: "backup", id } : { kind: "time", atMs: Date.parse(at) };
   const data = await openData(request, { secrets, places: async () => places }).catch((error) => {
@@ -70,7 +71,7 @@ async function open(controlPlane: ControlPlaneDeclaration, source: BackupSource)
       revision,
       description: `${originText(data)} (revision ${revision})`,
       aboveRevision: Math.max(0, ...stored),
-      ...knownFields({ node, replacesClusters }),
+      ...knownFields({ node }),
       ...(archives && {
         authorities: await authoritiesIn(archives),
         files: {

@@ -98,10 +98,6 @@ export const recoveryInventorySchema = z
       .refine((path) => !containsPrivateKey(path), "must be the path of a key file, not the key")
       .optional()
       .describe("The file with the age private key of encrypted backups. Default: QUORATE_AGE_IDENTITY_FILE."),
-    otherCluster: z
-      .boolean()
-      .optional()
-      .describe("Accept a backup whose members are not the inventory's etcd hosts. Default: false."),
     accept: acceptSchema,
     extraVars: z
       .array(filePath)

@@ -184,7 +184,7 @@ async function write(derived: DerivedRecovery, result: Proven, context: Resource
 }
 
 /** The inputs that do not affect which hosts are recovered, or from which source. */
-const incidentalInputs = ["programFolder", "unproven", "ansible", "identity", "backupPolicy", "otherCluster", "accept"];
+const incidentalInputs = ["programFolder", "unproven", "ansible", "identity", "backupPolicy", "accept"];
 
 function isSameRequest(inputs: JsonObject, recorded: JsonObject): boolean {
   const names = Object.keys(recoveryInventorySchema.shape).filter((name) => !incidentalInputs.includes(name));

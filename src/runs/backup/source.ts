@@ -21,8 +21,7 @@ import { readUserBytes } from "../../core/user-file";
 import { type IdentityOptions, readIdentities } from "./identity";
 import { parsePoint } from "./point";
 
-export interface ConsentOptions
-  extends Pick<RestoreConsents, "otherCluster" | "unsealed" | "disableEtcdAuth" | "files"> {
+export interface ConsentOptions extends Pick<RestoreConsents, "disableEtcdAuth" | "files"> {
   readonly accept?: readonly string[] | undefined;
   /** Set by a command that takes --accept and lists its accepted risks. */
   readonly consents?: CommandConsents | undefined;
@@ -122,10 +121,10 @@ function givenPlaces(context: Environment, options: SourceOptions, text: string)
 }
 
 function readSecrets(context: Environment, options: SourceOptions): BackupSecrets {
-  const { passphraseFile, unsealed } = options;
+  const { passphraseFile } = options;
   const passphrase =
     passphraseFile === undefined ? undefined : readPassphrase(pathOf(context, options, passphraseFile));
-  return { identities: readIdentities(context, options), passphrase, isUnsealed: unsealed, consents: options.consents };
+  return { identities: readIdentities(context, options), passphrase, consents: sourceConsents(options) };
 }
 
 function readPassphrase(file: string): string {

@@ -17,6 +17,7 @@ import { hostOfUrl } from "../../core/url";
 import { observedViews } from "../../etcd/assessment";
 import { etcdRestoreSchema } from "../../etcd/declaration";
 import { isEmptyStore } from "../../etcd/plan/adopt";
+import { asRollBack, rollBackId } from "../../etcd/plan/assess/roll-back";
 import {
   describeUnused,
   findArchives,
@@ -75,7 +76,7 @@ function findSources({ controlPlane, observations }: DiscoveredControlPlane): re
   if (earlier !== undefined && plan.etcd?.assessment.quorum !== undefined)
     return [
       {
-        action: { ...restoreOf(earlier.data), rollBack: true },
+        action: asRollBack(restoreOf(earlier.data), views),
         title: "if etcd was not emptied on purpose, from its earlier data",
       },
     ];
@@ -89,8 +90,8 @@ function findSources({ controlPlane, observations }: DiscoveredControlPlane): re
   const isEmpty = state?.kind === "unknown" && serving !== undefined && isEmptyStore(serving.revision, 0);
   // guard: doctor-offers-needless-restore
   if (sources.length === 0 && !isEmpty) return [];
-  const isRefilled = !isEmpty && actions.some((action) => action.kind === "restore" && action.rollBack === true);
-  const consent = isRefilled && { rollBack: true };
+  const isRefilled = !isEmpty && actions.some((action) => action.kind === "restore" && action.accept !== undefined);
+  const consent = isRefilled && { accept: [rollBackId(views)] };
   const fromSnapshot: RestoreOffer = {
     action: { kind: "restore", source: { kind: "snapshot", file: "FILE" }, ...consent },
     title: "from a snapshot, plain or gzipped; later writes are lost",

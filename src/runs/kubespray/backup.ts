@@ -102,7 +102,7 @@ async function decrypt(order: LoadedRecoveryOptions, result: Proven, source: Bac
   // Even if only the certificates are used, the snapshot shows their cluster and the encryption keys that it needs.
   const point = await writePoint(opened, await pointOf(source, opened), snapshot);
   const { record, revision } = point;
-  const { accept, otherCluster, consents = new CommandConsents({ accept, restore: { otherCluster } }) } = source;
+  const { accept, consents = new CommandConsents({ accept }) } = source;
   requireSiteCluster(order, snapshot, record.id, consents.about(recoveryScope(order, record, source.nowMs)));
   const files = new Map<string, string>();
   if (suppliesSnapshot(source)) files.set(decryptedSnapshot, snapshot);

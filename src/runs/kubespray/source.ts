@@ -11,7 +11,6 @@ export interface BackupSource extends BackupChoice {
   readonly store: StoreDeclaration;
   /** The file with the age private key, relative to `cwd`. */
   readonly identity?: string | undefined;
-  readonly otherCluster?: boolean | undefined;
   readonly accept?: readonly string[] | undefined;
   /** The consents of a command. Default: those of the two fields above. */
   readonly consents?: CommandConsents | undefined;

@@ -7,6 +7,7 @@ import { hasKeyFor, writeCopy } from "../../backup/snapshot/copies";
 import { replacedPrefix } from "../../backup/snapshot/expiry";
 import { identityOfFile, readLabel, writeLabel } from "../../backup/snapshot/label";
 import { recipientsOf, storedSnapshotsDirectory } from "../../backup/snapshot/stored";
+import { withRetiredNodes } from "../../control-plane/change-members";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { hasRestoredData, newestResponder } from "../../control-plane/plan/restore/request";
 import { findRestoreRecord } from "../../control-plane/plan/restore/unfinished";
@@ -18,6 +19,7 @@ import type { EtcdRestore } from "../../etcd/declaration";
 import { copyPath } from "../../etcd/local-copy";
 import { clusterHeldBy, revisionHeldBy } from "../../etcd/observation";
 import { identityOn } from "../../etcd/plan/assess/own-identity";
+import { rollBackId } from "../../etcd/plan/assess/roll-back";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { readIdentities } from "../backup/identity";
@@ -124,5 +126,19 @@ export function requireCopy({ views }: ObservedSession, currentFile: string | un
     nextStep:
       "fix the error above; to roll back without that snapshot, stop etcd on every node and run the command again",
     nextActions: [{ kind: "retry" }],
+  });
+}
+
+/** A confirmation can wait for hours, and someone else may repair the cluster in that time. */
+// guard: roll-back-after-late-confirmation
+export async function requireShownData({ site, views }: ObservedSession): Promise<void> {
+  const controlPlane = withRetiredNodes(site.controlPlane);
+  const { nodes } = await openNodes(controlPlane, () => undefined);
+  const observations = await observeSkippingHashes(controlPlane, nodes).finally(() => nodes.close());
+  if (rollBackId(observations.map(viewOf)) === rollBackId(views)) return;
+  throw refusal("restore-data-changed", {
+    message: "not rolling back: etcd on the nodes has changed since the preview",
+    nextStep: "ask the other operators, then run the same command again and read its preview",
+    nextActions: [{ kind: "investigate" }],
   });
 }

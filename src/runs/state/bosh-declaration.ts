@@ -52,12 +52,6 @@ const base = z.strictObject({
     .default([])
     .describe("Instances, as group/uuid, that must run even if an operator stopped them."),
   accept: acceptSchema,
-  repairSeveral: z
-    .boolean()
-    .default(false)
-    .describe(
-      "Repair even if more than one member of a quorum group is down. Members are still repaired one at a time.",
-    ),
   massRecovery: z
     .string()
     .regex(/^[A-Za-z0-9][A-Za-z0-9 ._:-]{2,60}$/, "must name the outage: 3 to 61 letters, digits, spaces and '._:-'")

@@ -31,8 +31,6 @@ export function recordedEtcdState(outputs: JsonObject): RecordedState {
     etcdLastCreatedBy,
     etcdLastMarks,
     etcdGenerations,
-    etcdAcceptedRevision,
-    etcdAcceptedCluster,
     etcdLastRestore,
     etcdLastPeerUrls,
   } = outputs;
@@ -46,8 +44,6 @@ export function recordedEtcdState(outputs: JsonObject): RecordedState {
       lastCreatedBySeconds: typeof etcdLastCreatedBy === "number" ? etcdLastCreatedBy : undefined,
       lastMarks: Array.isArray(etcdLastMarks) ? etcdLastMarks.filter((mark) => typeof mark === "number") : undefined,
       generations: generationSchema.array().safeParse(etcdGenerations).data,
-      acceptedRevision: typeof etcdAcceptedRevision === "number" ? etcdAcceptedRevision : undefined,
-      acceptedCluster: typeof etcdAcceptedCluster === "string" ? etcdAcceptedCluster : undefined,
       lastRestore: typeof etcdLastRestore === "string" ? etcdLastRestore : undefined,
       lastPeerUrls: Array.isArray(etcdLastPeerUrls)
         ? etcdLastPeerUrls.filter((url) => typeof url === "string")
@@ -64,8 +60,6 @@ export function etcdStateOutputs(floor: RecordedState) {
     etcdLastCreatedBy: floor.lastCreatedBySeconds,
     etcdLastMarks: floor.lastMarks && [...floor.lastMarks],
     etcdGenerations: floor.generations?.map((generation) => knownFields(generation)),
-    etcdAcceptedRevision: floor.acceptedRevision,
-    etcdAcceptedCluster: floor.acceptedCluster,
     etcdLastRestore: floor.lastRestore,
     etcdLastPeerUrls: floor.lastPeerUrls && [...floor.lastPeerUrls],
   });

@@ -9,23 +9,16 @@ import { withAcceptedRollBack } from "../../etcd/plan/restore/discarded-data";
 import type { RehearsalSetup } from "../rehearsal/scenario-subject";
 import { planOf } from "../rehearsal/subject";
 
-/** Declares the consents that the checkers must know as the keys that they read. */
-export function withConsentKeys(
-  { controlPlane, observations, history }: PlannerInput,
-  real: Plan,
-): ControlPlaneDeclaration {
-  const { accept, repairSeveral } = controlPlane;
+/** Declares a restore that is accepted by ID as the rollback that the checkers must know. */
+export function withDeclaredRollBack({ controlPlane, observations, history }: PlannerInput): ControlPlaneDeclaration {
+  const { accept } = controlPlane;
   const input = accept && etcdInputOf(controlPlane, observations, history, () => []);
   if (input === undefined || controlPlane.etcd === undefined) return controlPlane;
   const { restore } = withAcceptedRollBack({
     ...input,
     consents: new Consents(input.consents.firstScope, { accept }),
   }).etcd;
-  return {
-    ...controlPlane,
-    etcd: { ...controlPlane.etcd, restore },
-    repairSeveral: repairSeveral || acceptedById(real).some(({ kind }) => kind === "several-down"),
-  };
+  return { ...controlPlane, etcd: { ...controlPlane.etcd, restore } };
 }
 
 /** Accepts each risk of the copy whose kind the real plan has accepted for the same node. One consent may reveal the next risk. */
@@ -40,7 +33,8 @@ export function withOwnIds({ subject, world }: RehearsalSetup, real: Plan): Rehe
     .filter((id) => !accept.includes(id));
   if (ids.length === 0) return { subject, world };
   const controlPlane = { ...subject.controlPlane, accept: [...accept, ...ids] };
-  return withOwnIds({ subject: { ...subject, controlPlane }, world }, real);
+  const repairSeveral = accepted.some(({ kind }) => kind === "several-down");
+  return withOwnIds({ subject: { ...subject, controlPlane, repairSeveral }, world }, real);
 }
 
 function acceptedById({ accepted = [] }: Plan): NonNullable<Plan["accepted"]> {

@@ -120,7 +120,6 @@ export function pksSite(
       deployment: deployment.name,
       quorumGroups: [{ group: "master", hasEtcd: true }],
       mustRun: [],
-      repairSeveral: false,
       isMassRecovery: false,
     },
     quorum: { name: "etcd", members: masters, hasVote },

@@ -139,7 +139,6 @@ function drawSituation(prng: Prng, name: string): object {
     topology,
     ...extras,
     spares: spares.findLastIndex(isUsed) + 1,
-    consents: prng.pick(["keys", "ids"]),
     events: [...events, ...drawEnding(prng, nodes)],
     restores: prng.pick(["declared", "commands"]),
   };

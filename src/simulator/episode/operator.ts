@@ -7,15 +7,14 @@ import type { ConvergeResult } from "../../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import { isRecoveryError, unreachable } from "../../core/errors";
 import { isJsonObject } from "../../core/json";
-import type { NextAction, RestoreAction } from "../../core/next-action";
+import type { NextAction } from "../../core/next-action";
 import { etcdRestoreSchema } from "../../etcd/declaration";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
 import { encryptionFile, findUnreadable } from "../encryption-keys";
 import { memberOn } from "../etcd-on-nodes";
 import { injectFault } from "../faults";
 import { etcdCaOn } from "../node-archive";
-import { type World, without } from "../world";
-import { keyFor } from "./consents";
+import { without } from "../world";
 import { bringBack, fix } from "./fix-machine";
 import { type RestoreRefusal, restorePki } from "./restore-command";
 import { hasSource } from "./restore-source";
@@ -35,27 +34,19 @@ export interface Advice {
 }
 
 /** How the operator chooses between two ways to do the same. */
-export type Habits = Pick<Episode, "consents" | "restores">;
+export type Habits = Pick<Episode, "restores">;
 
 /** How a run, or a command that was refused before its run, has ended. */
 interface Ending extends Partial<Pick<ConvergeResult, "failureFindings">> {
   readonly plan: Pick<Plan, "obstacles"> & Pick<RestoreRefusal, "blockers">;
 }
 
-/** Returns the advice that a run has ended with. `restore` is its command, unless that was `up`. */
-export function adviceOf(
-  result: Ending | undefined,
-  world: World,
-  habits: Habits,
-  restore: RestoreAction | undefined,
-): readonly Advice[] {
-  const takesRollBack = restore?.source.kind === "newest-backup" || restore?.source.kind === "snapshot";
+/** Returns the advice that a run has ended with. */
+export function adviceOf(result: Ending | undefined, habits: Habits): readonly Advice[] {
   const findings = [...(result?.failureFindings ?? []), ...(result?.plan.obstacles ?? []).map(({ cause }) => cause)];
-  const refusals = (result?.plan.blockers ?? []).map(({ reason, risks = [], nextActions: printed = [] }) => {
-    const keys = habits.consents === "ids" ? [] : risks.flatMap((risk) => keyFor(risk, world, takesRollBack));
-    const consents = [...keys, ...printed.filter(({ kind }) => kind === "accept")];
-    const chosen = habits.restores === "commands" ? printed.map((action) => asCommand(action, printed)) : printed;
-    const nextActions = chosen.flatMap((action) => (action.kind === "accept" ? consents : action));
+  const refusals = (result?.plan.blockers ?? []).map(({ reason, nextActions: printed = [] }) => {
+    const consents = printed.filter(({ kind }) => kind === "accept");
+    const nextActions = habits.restores === "commands" ? printed.map((action) => asCommand(action, printed)) : printed;
     return { reason, printed, consents, nextActions };
   });
   return [
@@ -114,10 +105,10 @@ function commandAfter(action: NextAction): Command | undefined {
 }
 
 /** Gives each refusal's consent, although there may be a safer next step. */
-export function giveConsents(site: Site, blockers: readonly Advice[]): Omit<Move, "done"> {
-  const actions = blockers.flatMap(({ consents }) => consents.slice(0, 1));
-  const command = actions.find((action) => action.kind === "restore");
-  return { site: actions.reduce((next, action) => take(next, action) ?? next, site), ...(command && { command }) };
+export function giveConsents(site: Site, blockers: readonly Advice[]): Site {
+  return blockers
+    .flatMap(({ consents }) => consents.slice(0, 1))
+    .reduce((next, action) => take(next, action) ?? next, site);
 }
 
 /** If every declared machine is dead, none of them can be retired. So this replaces them all with new machines that have the old names. */
@@ -184,8 +175,8 @@ function updateDeclaration(site: Site): Site | undefined {
 }
 
 /** The operator knows whether a node's CAs were replaced on purpose. */
-function hasAcceptedCas({ world, controlPlane }: Site, node: string): boolean {
-  return controlPlane.certificates?.acceptAuthorities?.includes(etcdCaOn(world, node) ?? "") === true;
+function hasAcceptedCas({ world, rotatedCas }: Site, node: string): boolean {
+  return rotatedCas?.includes(etcdCaOn(world, node) ?? "") === true;
 }
 
 function declare(site: Site, controlPlane: ControlPlaneDeclaration): Site | undefined {

@@ -175,9 +175,8 @@ async function rerun(player: Player, { source }: EventOf<"rerun">): Promise<void
 /** The owner decides this without advice, so it may give up data. */
 function consent(player: Player): void {
   if (player.advice.every(({ consents }) => consents.length === 0)) return;
-  const { site, command } = giveConsents(player.site, player.advice);
+  const site = giveConsents(player.site, player.advice);
   player.site = site;
-  if (command !== undefined) player.choose(command);
   if (player.restore === undefined) player.judge.adoptServing(site.world);
   else player.judge.allowsRollback = true;
 }

@@ -156,7 +156,7 @@ export class Player {
     this.firstState ??= recorded;
     const isFinished = result?.isCancelled === false;
     const blockers = result?.plan.blockers ?? [];
-    this.advise(adviceOf(result, this.site.world, this.habits, this.restore));
+    this.advise(adviceOf(result, this.habits));
     judge.violations.push(...violations, ...outcome.end(this.site.world, isFinished));
     if (isFinished) judge.violations.push(...judge.files.checkTakenBack(this.site.world));
     judge.afterUp(site, this.site.world, isFinished ? blockers.map(({ reason }) => reason) : []);
@@ -172,7 +172,7 @@ export class Player {
     this.judge.noteAccepted(opened.accepted);
     if (opened.kind === "refused") {
       this.isHealthy = false;
-      this.advise(adviceOf({ plan: opened }, this.site.world, this.habits, this.restore));
+      this.advise(adviceOf({ plan: opened }, this.habits));
       for (const { reason, message } of opened.blockers) {
         this.reasons.add(reason);
         this.story.push({ source: "up", text: `restore refused (${reason}): ${message}` });

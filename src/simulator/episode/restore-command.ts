@@ -13,6 +13,7 @@ import { CommandConsents } from "../../core/consent";
 import type { AcceptedRisk } from "../../core/consent/risk";
 import { inputError, isRecoveryError } from "../../core/errors";
 import type { RestoreAction, RestorePkiAction } from "../../core/next-action";
+import { acceptsRollBack } from "../../etcd/plan/assess/roll-back";
 import { viewOf } from "../../etcd/plan/assess/views";
 import { advance } from "../advance";
 import { compareWithBackup, type FileRequest } from "../backup-files";
@@ -55,7 +56,8 @@ export async function openRestore(
   fresh: string,
   parts: PartsUnderTest,
 ): Promise<RestoreRun | RestoreRefusal> {
-  const consents = new CommandConsents({ accept: given.controlPlane.accept, restore: { isCommand: true } });
+  const accept = [...(given.controlPlane.accept ?? []), ...(options.accept ?? [])];
+  const consents = new CommandConsents({ accept, restore: { isCommand: true } });
   const refuse = (...blockers: readonly Refusal[]): RestoreRefusal => {
     return { kind: "refused", blockers: blockers.map(withNextActions), accepted: consents.accepted };
   };
@@ -100,7 +102,9 @@ function prepare(site: Site, options: RestoreOptions, consents: CommandConsents,
   const source = openSource(world, etcd, options, observations);
   if (source === "restart") return { world, controlPlane: declared };
   if ("reason" in source) return source;
-  const session = { etcd, views, options: { ...options, accept, finish: options.source.kind === "finish" } };
+  const mayRollBack = source.kind === "snapshot" && options.filesOnly !== true;
+  const rollBack = options.rollBack === true || (mayRollBack && acceptsRollBack(consents, views));
+  const session = { etcd, views, options: { ...options, accept, rollBack, finish: options.source.kind === "finish" } };
   const scope = scopeOf({ controlPlane: declared, observations, history });
   const naming = nameFromRecord(
     { ...session, history: { backups: [], ...history } },

@@ -165,10 +165,7 @@ export const episodeSchema = scenarioSchema
     spares: z.number().int().min(0).max(8).default(0).describe("Number of blank machines that are not declared yet."),
     files: z.boolean().optional().describe("The kubeadm nodes have declared files and encryption at rest."),
     backups: z.boolean().optional().describe("The cluster has a backup policy. Requires `files`."),
-    consents: z
-      .enum(["keys", "ids"])
-      .optional()
-      .describe("How the operator accepts a risk that has a key or flag as well as an ID. Default: keys."),
+    consents: z.enum(["keys", "ids"]).optional().describe("Ignored. Earlier releases saved it."),
     restores: z
       .enum(["declared", "commands"])
       .optional()

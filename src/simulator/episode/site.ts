@@ -6,6 +6,7 @@ import { type DeclarationUpdate, updateDeclaration } from "../../control-plane/c
 import { addNodeLike, retireNode, withRetiredNodes } from "../../control-plane/change-members";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import type { RecordedState } from "../../control-plane/plan/history";
+import { kindOfId, withAcceptedIds } from "../../core/consent/ids";
 import { inputError, unreachable } from "../../core/errors";
 import { type JsonObject, mapStrings, mapValues } from "../../core/json";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
@@ -23,6 +24,7 @@ import { injectFault } from "../faults";
 import { observeNode } from "../observe/node";
 import { kubeadmNodes } from "../pod-directory";
 import { setUpScenario } from "../rehearsal/scenario-subject";
+import { planOf } from "../rehearsal/subject";
 import { rotateCas, withLoadedCas } from "../renewal";
 import { scenarioSchema } from "../scenario";
 import type { Scripts } from "../script";
@@ -31,6 +33,8 @@ import { createFileSite } from "./file-site";
 import type { DeclarationEvent, Episode, MachineEvent } from "./script";
 
 export interface Site {
+  /** The fingerprints of the CAs that the owner has put in place on purpose. */
+  readonly rotatedCas?: readonly string[];
   readonly world: World;
   readonly controlPlane: ControlPlaneDeclaration;
   readonly recorded: RecordedState;
@@ -176,9 +180,13 @@ function withNewCas(site: Site): Site {
     throw inputError("invalid event cas-rotated: the episode does not set `backups`");
   const world = rotateCas(site.world);
   const cas = Object.values(world.nodes).flatMap(({ certificates }) => certificates?.authorities ?? []);
-  const acceptAuthorities = [...new Set(cas.flatMap(({ fingerprints }) => fingerprints))];
-  const certificates = { ...site.controlPlane.certificates, acceptAuthorities };
-  return { ...site, world, controlPlane: controlPlaneSchema.parse({ ...site.controlPlane, certificates }) };
+  const { controlPlane, recorded } = site;
+  const offered = planOf({ ...recorded, controlPlane }, world).blockers.flatMap(({ nextActions = [] }) => nextActions);
+  const ids = offered
+    .flatMap((action) => (action.kind === "accept" ? action.ids : []))
+    .filter((id) => kindOfId(id) === "adopt-keys");
+  const rotatedCas = cas.flatMap(({ fingerprints }) => fingerprints);
+  return { ...site, world, rotatedCas, controlPlane: withAcceptedIds(controlPlane, ids) };
 }
 
 function write(world: World, revisions: number, node: string | undefined): World {

@@ -13,7 +13,7 @@ import { type EtcdStep, isEtcdStep } from "../../etcd/steps";
 import { settle } from "../../etcd/world/boot";
 import type { RehearsalSummary } from "../../reports/rehearsal";
 import { worldOfMembers } from "../bare-nodes";
-import { withConsentKeys, withOwnIds } from "../copy/consents";
+import { withDeclaredRollBack, withOwnIds } from "../copy/consents";
 import { copyNodes } from "../copy/nodes";
 import { isFullyModelled } from "../world";
 import { type NodeOptions, type NodeRehearsal, rehearse } from "./node-rehearsal";
@@ -49,7 +49,7 @@ export async function rehearseLive(given: PlannerInput, options: NodeOptions = {
 /** Returns the simulated copies of the nodes to try, the most complete copy first. */
 function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalSetup[] {
   const { controlPlane: _declared, observations, history, request, ...scope } = given;
-  const controlPlane = withConsentKeys(given, real);
+  const controlPlane = withDeclaredRollBack(given);
   const { backups: _backups, directory: _directory, ...recorded } = history;
   // A run that follows a crash must not stop at "a restore is not needed".
   const known = { ...recorded, ...scope, ...(request === "files" && { request }) };

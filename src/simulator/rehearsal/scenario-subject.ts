@@ -8,6 +8,7 @@ import {
   defaultManifestDirectory,
 } from "../../control-plane/declaration";
 import { advice, quorate } from "../../core/advice";
+import type { Risk } from "../../core/consent/risk";
 import { inputError } from "../../core/errors";
 import type { JsonObject } from "../../core/json";
 import { type EtcdDeclaration, etcdDeclarationSchema } from "../../etcd/declaration";
@@ -52,8 +53,11 @@ export function setUpScenario(scenario: Scenario): RehearsalSetup {
   const etcd = withRestore(plain, declaration.restore, world);
   const lastRevision = trueCluster(healthy)?.revision;
   const { repairSeveral } = declaration;
+  // The operator accepts that the backup is older than the data on the surviving minority.
+  const givesUpData = declaration.restore?.source.kind === "backup" && !canRegainQuorum(world);
+  const rehearsed = (risk: Risk) => givesUpData && risk.kind === "discard-data" && !risk.facts.hasQuorum;
   return {
-    subject: { controlPlane: controlPlaneOfMembers(etcd, { repairSeveral }), lastRevision },
+    subject: { controlPlane: controlPlaneOfMembers(etcd, {}), lastRevision, repairSeveral, rehearsed },
     world: worldOfMembers(world, scenario.seed),
   };
 }
@@ -69,10 +73,9 @@ const etcdPod = {
 export function controlPlaneOfMembers(
   etcd: EtcdDeclaration,
   {
-    repairSeveral = false,
     manifestDirectory = defaultManifestDirectory,
     archiveDirectory = defaultArchiveDirectory,
-  }: Partial<Pick<ControlPlaneDeclaration, "repairSeveral" | "manifestDirectory" | "archiveDirectory">>,
+  }: Partial<Pick<ControlPlaneDeclaration, "manifestDirectory" | "archiveDirectory">>,
   pods: Readonly<Record<string, JsonObject>> = {},
 ): ControlPlaneDeclaration {
   const name = podNameOf(etcd.runner);
@@ -83,7 +86,6 @@ export function controlPlaneOfMembers(
   return {
     ...controlPlaneSchema.parse({
       nodes: Object.fromEntries(nodes),
-      repairSeveral,
       manifestDirectory,
       archiveDirectory,
     }),
@@ -126,11 +128,8 @@ function withRestore(
     });
   const { file, sha256, revision } = backup;
   const node = restore.source.node === undefined ? {} : { node: restore.source.node };
-  // The simulated operator accepts that the backup is older than the data on the surviving minority.
-  const consent = canRegainQuorum(world) ? {} : { acceptRevision: revision };
   return etcdDeclarationSchema.parse({
     ...etcd,
-    ...consent,
     restore: { name: restore.name, source: { kind: "snapshot", file, sha256, revision, ...node } },
   });
 }

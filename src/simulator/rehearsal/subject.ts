@@ -9,6 +9,7 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import type { History, RecordedState } from "../../control-plane/plan/history";
 import { Planner, type PlannerInput, type PlannerParts } from "../../control-plane/plan/planner";
 import type { Clock } from "../../core/clock";
+import type { Risk } from "../../core/consent/risk";
 import type { applyEtcdEffect } from "../../etcd/simulated/etcd-effects";
 import { hasQuorum } from "../../etcd/world/raft";
 import type { NodeObservation } from "../../nodes/observation";
@@ -37,6 +38,8 @@ export interface Subject
     RecordedState,
     Pick<History, "backupFiles">,
     Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "request"> {
+  /** True if the operator accepts each risk `several-down`, whichever members an injected fault takes down. */
+  readonly repairSeveral?: boolean | undefined;
   /** Compares the nodes with a simulated backup. It takes the place of `backupFiles`, which is a comparison of live nodes. */
   readonly compareFiles?: ((world: World) => BackupFiles) | undefined;
 }
@@ -45,8 +48,11 @@ export interface Subject
 export const storeDirectory = "store";
 
 /** Returns the declared etcd cluster, or undefined if there is none. */
-export function clusterOf({ controlPlane, lastRevision }: Subject): DeclaredCluster | undefined {
-  const { etcd, repairSeveral } = controlPlane;
+export function clusterOf({
+  controlPlane: { etcd },
+  repairSeveral = false,
+  lastRevision,
+}: Subject): DeclaredCluster | undefined {
   return etcd === undefined ? undefined : { etcd, repairSeveral, lastRevision };
 }
 
@@ -81,7 +87,8 @@ export function planOf(
 /** Creates the planner that a real `up` uses. It lists the stored etcd snapshots from the simulated world. */
 function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache): Planner {
   const { controlPlane, onlyNodes, declares, request, backupFiles, compareFiles, ...rest } = subject;
-  const { planner, planEtcd, skipsGate, applyEtcd: _a, converge: _c, ...recorded } = rest;
+  const { planner, planEtcd, skipsGate, repairSeveral, rehearsed, applyEtcd: _a, converge: _c, ...recorded } = rest;
+  const accepts = (risk: Risk) => (risk.kind === "several-down" ? repairSeveral : rehearsed?.(risk)) === true;
   return new Planner({
     controlPlane,
     onlyNodes,
@@ -95,7 +102,7 @@ function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache
       ...newestStoredIn(readWorld()),
       ...(compareFiles ? { backupFiles: compareFiles(readWorld()) } : remainingFiles(readWorld(), backupFiles)),
     }),
-    parts: { planner, planEtcd, skipsGate },
+    parts: { planner, planEtcd, skipsGate, rehearsed: accepts },
     cache: memory && ((known, observations, make) => memory.plan(readWorld(), known, observations, make)),
   });
 }

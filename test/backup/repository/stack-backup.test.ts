@@ -4,9 +4,12 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { authenticate, backupAt } from "../../../src/backup/repository/node-backups";
+import { CommandConsents } from "../../../src/core/consent";
+import { givenKinds } from "../../consents";
 import { expectRejection } from "../../wording";
 import { storeStackBackup, useDirectory } from "./stored-backups";
 
+const consents = new CommandConsents(givenKinds("unsealed-backup"));
 const passphrase = "correct horse battery";
 
 describe("the record of a backup stack's backup", function () {
@@ -19,7 +22,7 @@ describe("the record of a backup stack's backup", function () {
 
   it("is refused if it is not encrypted, because it may have replaced the encrypted one [guard: stack-backup-unencrypted]", async () => {
     const folder = await store();
-    await expectRejection(open(folder, { passphrase, isUnsealed: true }), "input");
+    await expectRejection(open(folder, { passphrase, consents }), "input");
     expect(await open(folder, {})).to.equal(7);
   });
 
@@ -36,6 +39,6 @@ describe("the record of a backup stack's backup", function () {
     const folder = await store(passphrase);
     rmSync(join(folder, "backup.json.seal"));
     await expectRejection(open(folder, { passphrase }), "input");
-    expect(await open(folder, { passphrase, isUnsealed: true })).to.equal(7);
+    expect(await open(folder, { passphrase, consents })).to.equal(7);
   });
 });

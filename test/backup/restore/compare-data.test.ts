@@ -77,7 +77,7 @@ describe("a restore over a member's data", () => {
     const { sha256 } = writeSnapshot(file, keySpaceOf([...entries, keyValue("/later", "x", later)]), { otherBuckets });
     writeLabel(file, { identity: isPlain ? {} : { clusterId, marks: [createdAtSeconds] } });
     const source = { kind: "snapshot", file, sha256, revision: later, ...more };
-    const etcd = declare(3, "systemd", { restore: { name: "night", source, otherCluster: true }, ...declared });
+    const etcd = declare(3, "systemd", { restore: { name: "night", source }, ...declared });
     const sourceComparison = await new DataComparison(etcd, source).compare(observedViews(views), nodes);
     const consents = testConsents({ accept });
     const { steps, blockers } = planEtcd(
@@ -155,13 +155,9 @@ describe("a restore over a member's data", () => {
     expectWording((await expectRisk(views, {})).text);
   });
 
-  it("takes the revision from the file, and lists the key that accepts the loss", async () => {
+  it("takes the revision from the file", async () => {
     const newer = onlyFirst(allStopped(clusterId, later + 1));
     await expectRisk(newer, { more: { revision: later + 5 } });
-    expect(await plan(newer, { acceptRevision: later })).to.deep.include({
-      replaces: true,
-      by: ["etcd.acceptRevision"],
-    });
   });
 
   const history = { ...noHistory, lastRevision: 5, lastClusterId: clusterId };

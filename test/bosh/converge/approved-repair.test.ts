@@ -15,7 +15,6 @@ describe("an approved repair", () => {
       deployment,
       quorumGroups: [{ group: "master", hasEtcd: true }],
       mustRun: [],
-      repairSeveral: false,
       isMassRecovery: false,
     };
     const worker = director.deployment(deployment).instances.find(({ group }) => group === "worker");

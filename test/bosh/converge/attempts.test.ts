@@ -22,7 +22,6 @@ const declaration: BoshDeploymentDeclaration = {
   deployment,
   quorumGroups: [{ group: "master", hasEtcd: true }],
   mustRun: [],
-  repairSeveral: false,
   isMassRecovery: false,
 };
 

@@ -58,7 +58,6 @@ describe("a change that must wait for the deployment lock", () => {
         deployment,
         quorumGroups: [{ group: "master", hasEtcd: true }],
         mustRun: [],
-        repairSeveral: false,
         isMassRecovery: false,
       },
       planner: planBoshDeployment,

@@ -33,7 +33,7 @@ describe("pauses of the resurrector", () => {
     const reach = { ...practiceClients(director), isHolderAlive };
     const name = pauseConfigName(deployment);
     await reach.director.writeConfig(name, renderPause(deployment, colleague), "0");
-    const declaration = { deployment, quorumGroups: [], mustRun: [], repairSeveral: false, isMassRecovery: false };
+    const declaration = { deployment, quorumGroups: [], mustRun: [], isMassRecovery: false };
     const up = () => convergeBosh({ ...reach, clock: director.clock, declaration, planner: planBoshDeployment });
     const { attempts, plan } = await up();
     expect([attempts, plan.blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["repair-under-way"]]);

@@ -28,7 +28,6 @@ const declared: BoshDeploymentDeclaration = {
   deployment,
   quorumGroups: [{ group: "master", hasEtcd: true }],
   mustRun: [],
-  repairSeveral: false,
   isMassRecovery: false,
 };
 const oldVersion = "268.2.0 (00000000)";

@@ -162,6 +162,5 @@ export const declaration: BoshDeploymentDeclaration = {
   deployment,
   quorumGroups: [{ group: "master", hasEtcd: true }],
   mustRun: [],
-  repairSeveral: false,
   isMassRecovery: false,
 };

@@ -1,13 +1,16 @@
 // Rules that every plan for a BOSH deployment must satisfy: a generator of observations, and one checker per rule.
+
 import { expect } from "chai";
 import fc from "fast-check";
 import type { BoshDeploymentDeclaration, BoshObservation, BoshPlan } from "../../../src/bosh/bosh-plan";
 import { isEtcdFailing } from "../../../src/bosh/condition";
 import { type InstanceRef, instanceName, isSameInstance } from "../../../src/bosh/deployment";
 import type { GroupQuorum } from "../../../src/bosh/director-access";
+import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
 import { judgeResurrection } from "../../../src/bosh/plan/resurrection-verdict";
 import { leftoverPauses, pauseConfigName, pauseRules } from "../../../src/bosh/resurrection";
 import { type BoshStep, changedInstances, isDisruptiveBoshStep } from "../../../src/bosh/step";
+import { openRisks, withAcceptedIds } from "../../../src/core/consent/ids";
 import type { RandomProperty } from "../../property/random-property";
 import { declaration as base, deployment, type InstanceFault, masters, observe, ref } from "./builders";
 
@@ -103,8 +106,18 @@ const cases: fc.Arbitrary<Case> = fc
       isPauseOurs: pause === "ours",
       attempts,
     });
-    return { declaration: { ...base, repairSeveral }, observation };
+    return { declaration: repairSeveral ? acceptingSeveral(base, observation) : base, observation };
   });
+
+/** Returns the declaration with the IDs that its plan offers for the risk `several-down`. */
+export function acceptingSeveral(declaration: BoshDeploymentDeclaration, observation: BoshObservation) {
+  const { blockers, putOff } = planBoshDeployment(declaration, observation);
+  const risks = openRisks({ blockers: [...blockers, ...putOff] }).filter(({ kind }) => kind === "several-down");
+  return withAcceptedIds(
+    declaration,
+    risks.map(({ id }) => id),
+  );
+}
 
 function isMaster(instance: InstanceRef): boolean {
   return instance.group === "master";
@@ -132,7 +145,7 @@ export const checkers: Readonly<Record<string, Checker>> = {
       const left = quorum.voters.filter((voter) => voter.isHealthy && !isOwn(voter)).length;
       if (left * 2 <= quorum.voters.length) return `${left} of ${quorum.voters.length} left`;
       const othersDown = quorum.voters.some((voter) => !voter.isHealthy && !isOwn(voter));
-      if (othersDown && !declaration.repairSeveral) return "several down";
+      if (othersDown && declaration.accept === undefined) return "several down";
     }
     return undefined;
   },

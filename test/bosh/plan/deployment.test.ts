@@ -346,14 +346,12 @@ describe("planBoshDeployment", () => {
     expect(plan([[m3, { kind: "fails", process: "etcd" }]])).to.deep.include({ drifts: [], putOff: [] });
   });
 
-  it("repairs several members one at a time with repairSeveral, as long as quorum is kept", () => {
+  it("repairs several members one at a time with consent, as long as quorum is kept", () => {
     const voters = [1, 2, 3, 4, 5].map((n) => ({ instance: ref("master", n), isHealthy: n !== 5 }));
     const quorums = new Map([["master", quorum([], { voters, hasVerifiedSnapshot: true })]]);
-    const { steps } = plan(
-      [[m3, { kind: "fails", hasJobDirectory: false }]],
-      { quorums },
-      { ...declaration, repairSeveral: true },
-    );
+    const planWith = (accept: readonly string[]) =>
+      plan([[m3, { kind: "fails", hasJobDirectory: false }]], { quorums }, { ...declaration, accept });
+    const { steps } = planWith(planWith([]).putOff[0].risks.map(({ id }) => id));
     expect(kinds(steps)).to.include("deleteVm master/3");
   });
 

@@ -21,7 +21,6 @@ function declare(director: SimulatedDirector): BoshDeploymentDeclaration {
       .deployment(deployment)
       .instances.filter(({ lifecycle }) => lifecycle === "service")
       .map(({ group, id }) => ({ group, id })),
-    repairSeveral: false,
     isMassRecovery: false,
   };
 }

@@ -18,7 +18,6 @@ const declaration: BoshDeploymentDeclaration = {
   deployment,
   quorumGroups: [{ group: "master", hasEtcd: true }],
   mustRun: [],
-  repairSeveral: false,
   isMassRecovery: false,
 };
 

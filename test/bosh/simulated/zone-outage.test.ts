@@ -21,7 +21,6 @@ const declaration: BoshDeploymentDeclaration = {
     { group: "diego_database", hasEtcd: false },
   ],
   mustRun: [],
-  repairSeveral: false,
   isMassRecovery: true,
 };
 

@@ -54,6 +54,7 @@ const cases: { readonly [Kind in RiskKind]: Case<Kind> } = {
   "other-members": { facts: { source: "s", declared: ["cp-0"] } },
   "overwrite-key": { facts: file, later: changed },
   "rejected-file": { facts: { path: "/etc/f", triedAt: 1, lastApiServer: undefined }, later: { triedAt: 2 } },
+  "roll-back": { facts: { clusters: ["a"] } },
   "repeat-restore": { facts: { name: "night" } },
   "replace-files": source,
   "replace-member": { facts: { memberId: "1", revision: undefined } },

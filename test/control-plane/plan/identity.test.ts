@@ -218,22 +218,7 @@ describe("a cluster that is not the recorded one", () => {
     expect(acceptedOf(run({ ...given, accept: accept.slice(0, 1) }).plan)).to.deep.equal(["keep-cluster by accept"]);
   });
 
-  it("is adopted by acceptCluster or acceptRevision, which the plan lists", () => {
-    const listed = (given: Case) => acceptedOf(run(given).plan);
-    const acceptCluster = stateOf().lastClusterId;
-    expect(listed({ recorded: other(), etcd: { acceptCluster } })).to.deep.equal([
-      "adopt-cluster by etcd.acceptCluster",
-    ]);
-    expect(listed({ recorded: ahead(), etcd: { acceptRevision: 5 } })).to.deep.equal([
-      "adopt-revision by etcd.acceptRevision",
-    ]);
-    expect(listed({ ...emptied(), etcd: { acceptCluster: newUid } })).to.deep.equal([
-      "adopt-emptied by etcd.acceptCluster",
-    ]);
-    expect(listed({ ...emptied(), etcd: { acceptCluster } })).to.deep.equal([]);
-  });
-
-  it("gets no certificate after `kubeadm reset` and `kubeadm init`, even if the new CAs are accepted", () => {
+  it("gets no certificate after `kubeadm reset` and `kubeadm init`, until the cluster and its new CAs are accepted", () => {
     const given = {
       ...emptied(),
       count: 1,
@@ -242,12 +227,6 @@ describe("a cluster that is not the recorded one", () => {
     };
     const { plan, ids } = run(given);
     expect([kindsOf(plan), reasonsOf(plan).sort()]).to.deep.equal([[], ["certificates-ca-replaced", "etcd-forked"]]);
-    const acceptAuthorities = Object.values(stateOf(1).lastAuthorities ?? {}).flat();
-    const half = run({ ...given, declared: { certificates: { ...given.declared.certificates, acceptAuthorities } } });
-    expect([kindsOf(half.plan), acceptedOf(half.plan)]).to.deep.equal([
-      [],
-      ["adopt-keys by certificates.acceptAuthorities"],
-    ]);
     const whole = run({ ...given, accept: [...ids, ...run({ ...given, accept: ids }).ids] });
     expect(kindsOf(whole.plan)).to.include("renewCertificates");
     expect(whole.state).to.deep.include({ lastKubeSystem: newUid, lastAuthorities: stateOf(1).lastAuthorities });

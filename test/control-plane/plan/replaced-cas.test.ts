@@ -36,10 +36,12 @@ function run(
   recorded = unrecorded,
   certificates: object | null = {},
   faults: readonly Fault[] = [],
+  accept: readonly string[] = [],
 ) {
   const controlPlane = controlPlaneSchema.parse({
     ...etcdDeclaration({}, changes.length),
     certificates: certificates ?? undefined,
+    accept,
   });
   const world = faults.reduce(injectFault, kubeadmWorld(changes.length));
   const observations = changes.map((change, index) => {
@@ -86,11 +88,10 @@ describe("a replaced CA", () => {
         });
 
       it("is used and recorded only if the consent names it", () => {
-        const { refused } = run([regenerated], stateOf(1), { acceptAuthorities: ["another"] });
-        const edit = refused[0]?.nextActions?.find((action) => action.kind === "edit-declaration");
-        const accepted = run([regenerated], stateOf(1), { acceptAuthorities: edit?.edits[0]?.value });
+        const { refused } = run([regenerated], stateOf(1), {}, [], ["adopt-keys-0123456789"]);
+        const accepted = run([regenerated], stateOf(1), {}, [], refused[0].nextActions.at(-1).ids);
         expect(accepted.kinds).to.include("renewCertificates");
-        expect(accepted.plan.accepted?.map(({ by }) => by)).to.deep.equal(["certificates.acceptAuthorities"]);
+        expect(accepted.plan.accepted?.map(({ by }) => by)).to.deep.equal(["accept"]);
         expect(run([regenerated], accepted.state).refused).to.deep.equal([]);
       });
 
@@ -133,7 +134,7 @@ describe("a replaced CA", () => {
       declares: "pod",
       observations: [],
     });
-    expect(JSON.stringify(blockers)).to.contain("put the old CA back").and.not.to.contain("acceptAuthorities");
+    expect(JSON.stringify(blockers)).to.contain("put the old CA back").and.not.to.contain("adopt-keys");
   });
 
   it("is found by the record alone if it is older than the certificates", () => {

@@ -6,6 +6,7 @@ import { gunzipSync } from "node:zlib";
 import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { parseSections } from "../../../src/control-plane/probe/probe";
+import { withoutRemovedKeys } from "../../../src/core/consent/removed";
 import { ParseCache } from "../../../src/core/parse-cache";
 import { splitSections } from "../../../src/core/probe-output";
 import { controlPlane, pod } from "../../builders";
@@ -34,7 +35,7 @@ describe("parsing with a cache", () => {
     const recordings = readdirSync(directory).map((name) =>
       JSON.parse(gunzipSync(readFileSync(join(directory, name))).toString()),
     );
-    const members = controlPlaneSchema.parse(recordings[0].controlPlane);
+    const members = controlPlaneSchema.parse(withoutRemovedKeys(recordings[0].controlPlane));
     for (const { printed } of recordings) {
       const sections = splitSections(printed.node3, boundary);
       expect(parseSections(members, "node3", sections, cache)).to.deep.equal(parseSections(members, "node3", sections));

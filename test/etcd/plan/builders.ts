@@ -2,7 +2,7 @@
 
 import type { EtcdHistory, EtcdNodeView } from "../../../src/etcd/assessment";
 import { bootstrapClusterId, bootstrapMemberId } from "../../../src/etcd/cluster-id";
-import { type EtcdDeclaration, etcdDeclarationSchema } from "../../../src/etcd/declaration";
+import { type EtcdDeclaration, etcdDeclarationSchema, etcdRestoreSchema } from "../../../src/etcd/declaration";
 import { type MemberId, memberIdOf } from "../../../src/etcd/member-id";
 import type { EtcdCallFailure, EtcdMember, EtcdObservation, EtcdSnapshot } from "../../../src/etcd/observation";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
@@ -34,7 +34,9 @@ export type RunnerKind = EtcdRunner["kind"];
 
 /** Returns an etcd declaration with `count` members. */
 export function declare(count: number, runner: RunnerKind = "systemd", change: object = {}): EtcdDeclaration {
-  return etcdDeclarationSchema.parse({
+  // Only a command can set a rollback's `replacesClusters`.
+  const requested = etcdRestoreSchema.safeParse((change as EtcdDeclaration).restore).data;
+  const declared = etcdDeclarationSchema.parse({
     runner: { kind: runner },
     members: Object.fromEntries(
       nodeNames(count).map((node) => [
@@ -44,8 +46,12 @@ export function declare(count: number, runner: RunnerKind = "systemd", change: o
     ),
     certificates: [],
     ...change,
+    ...(requested && { restore: { ...requested, source: withoutRollBack(requested.source) } }),
   });
+  return requested === undefined ? declared : { ...declared, restore: requested };
 }
+
+const withoutRollBack = ({ replacesClusters: _replaced, ...source }: Record<string, unknown>) => source;
 
 /** A cluster's membership, from which healthy views are made. */
 export interface Membership {

@@ -93,36 +93,12 @@ const damaged: Change = (etcd) => {
 const byHand = healthyViews(membership(nodeNames(3), { clusterId: id(88), revision: 900 }), nodeNames(3));
 
 const cases: readonly Case[] = [
-  ...[{ acceptRevision: 900 }, { acceptCluster: id(88) }].map((declaration) => ({
-    title: `a manually restored cluster with a new ID, with ${Object.keys(declaration)}`,
-    views: byHand,
-    history: recorded(1000, { lastClusterId: id(77) }),
-    declaration,
-    size: 3,
-    isFound: true,
-  })),
   {
     title:
-      "a cluster with a new ID that is ahead of the recorded revision, with no accept setting [guard: trust-foreign-cluster]",
+      "a cluster with a new ID that is ahead of the recorded revision, with no consent [guard: trust-foreign-cluster]",
     views: byHand,
     history: recorded(800, { lastClusterId: id(77) }),
     declaration: {},
-    size: 3,
-    isFound: false,
-  },
-  {
-    title: "a cluster with a new ID while a node has the recorded cluster's data, with only acceptRevision",
-    views: change(byHand, "cp-2", stopped, data({ identity: { clusterId: id(77), memberId: id(8) } })),
-    history: recorded(1000, { lastClusterId: id(77) }),
-    declaration: { acceptRevision: 900 },
-    size: 3,
-    isFound: false,
-  },
-  {
-    title: "a cluster that was accepted earlier and has since been replaced",
-    views: byHand,
-    history: recorded(800, { lastClusterId: id(77), acceptedCluster: id(88) }),
-    declaration: { acceptCluster: id(88) },
     size: 3,
     isFound: false,
   },
@@ -200,30 +176,6 @@ const cases: readonly Case[] = [
     declaration: {},
     size: 1,
     isFound: false,
-  },
-  {
-    title: "a single member below the recorded revision but at acceptRevision",
-    views: alone(40),
-    history: recorded(1000),
-    declaration: { acceptRevision: 40 },
-    size: 1,
-    isFound: true,
-  },
-  ...[true, false].map((isFound) => ({
-    title: `a single member ${isFound ? "at" : "below"} the revision recorded after the declared acceptRevision was used`,
-    views: alone(isFound ? 500 : 40),
-    history: recorded(500, { acceptedRevision: 40 }),
-    declaration: { acceptRevision: 40 },
-    size: 1,
-    isFound,
-  })),
-  {
-    title: "a single member below the recorded revision, with a new acceptRevision",
-    views: alone(40),
-    history: recorded(500, { acceptedRevision: 39 }),
-    declaration: { acceptRevision: 40 },
-    size: 1,
-    isFound: true,
   },
   {
     title: "two of four declared members while the others have damaged data",

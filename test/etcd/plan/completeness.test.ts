@@ -4,7 +4,7 @@ import { expect } from "chai";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import { type EtcdAnswer, type EtcdObservation, isStartable } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { expectWording } from "../../wording";
 import { lateMember } from "../probe/late-member";
 import {
@@ -32,7 +32,7 @@ const corrupt = fields({ hash: { kind: "seen", value: { hash: "666", revision: 1
 const viewsOf = (count: number) => healthyViews(membership(nodeNames(count)), nodeNames(count));
 
 function plan(views: readonly EtcdNodeView[], repairSeveral = false) {
-  return planEtcd(planInput(declare(views.length), views, { consents: testConsents({ repairSeveral }) }));
+  return planEtcd(planInput(declare(views.length), views, { consents: severalDown(repairSeveral) }));
 }
 
 const isDestructive = (kind: string) => ["etcdStopMember", "etcdRemoveMember", "etcdArchiveData"].includes(kind);
@@ -72,13 +72,13 @@ for (const part of parts) {
       expectWording(blockers[0]?.message);
     });
 
-    it("removes no other voter of three, even with repairSeveral", () => {
+    it("removes no other voter of three, even with consent", () => {
       const views = change(change(viewsOf(3), "cp-0", lose(part)), "cp-2", status({ revision: 1 }), corrupt);
       for (const several of [false, true])
         expect(plan(views, several).steps.filter(({ kind }) => isDestructive(kind))).to.deep.equal([]);
     });
 
-    it("removes a corrupt voter of five only with repairSeveral, because three others are known to vote [guard: replace-while-several-down]", () => {
+    it("removes a corrupt voter of five only with consent, because three others are known to vote [guard: replace-while-several-down]", () => {
       const views = change(change(viewsOf(5), "cp-0", lose(part)), "cp-4", corrupt);
       const removed = plan(views, true).steps.filter(({ kind }) => kind === "etcdRemoveMember");
       expect(removed).to.have.length(1);

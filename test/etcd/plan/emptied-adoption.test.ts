@@ -8,6 +8,7 @@ import { servingClusters } from "../../../src/etcd/plan/assess/votes";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { etcdStateOutputs, recordedState } from "../../../src/runs/state/etcd-history";
 import { expectWording } from "../../wording";
+import { planAdopted } from "./adopted";
 import {
   type Change,
   change,
@@ -45,6 +46,9 @@ function plan(history: EtcdHistory, changes: readonly Change[], declared: object
 
 const refusals = (...args: Parameters<typeof plan>) => plan(...args).blockers.map(({ reason }) => reason);
 
+const onceAdopted = (history: EtcdHistory, changes: readonly Change[]) =>
+  planAdopted(planInput(declare(1, "systemd"), viewsOf(changes), { history })).assessment.clusterState.kind;
+
 function serving(...changes: readonly Change[]) {
   const views = observedViews(viewsOf(changes));
   return [views, servingClusters(declare(1), views)[0] ?? expect.fail("no cluster serves")] as const;
@@ -80,10 +84,10 @@ describe("an etcd without Kubernetes", () => {
     it("needs consent if all directories are new [guard: trust-cluster-of-new-directories]", () => {
       expect(refusals(recorded, [purged(longAgo)])).to.deep.equal([]);
       const { blockers } = plan(recorded, [purged(justNow)]);
-      const acceptCluster = `${clusterId}@${justNow}`;
+      const name = `${clusterId}@${justNow}`;
       expect(blockers[0]?.message).to.contain("may have started empty");
-      expect(blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${acceptCluster}`);
-      expect(refusals(recorded, [purged(justNow), status({ revision: 5 })], { acceptCluster })).to.deep.equal([]);
+      expect(blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${name}`);
+      expect(onceAdopted(recorded, [purged(justNow), status({ revision: 5 })])).to.equal("healthy");
     });
 
     it("is still proven after its members were replaced or restored", () => {
@@ -96,9 +100,9 @@ describe("an etcd without Kubernetes", () => {
     const marked = (...directoryMarks: number[]) => data({ isLogPurged: true, directoryMarks });
 
     it("needs consent once if nothing shows its age [guard: trust-cluster-of-unknown-age]", () => {
-      const acceptCluster = `${clusterId}@77`;
-      expect(plan(recorded, [marked(77)]).blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${acceptCluster}`);
-      expect(refusals(recorded, [marked(77)], { acceptCluster })).to.deep.equal([]);
+      const name = `${clusterId}@77`;
+      expect(plan(recorded, [marked(77)]).blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${name}`);
+      expect(onceAdopted(recorded, [marked(77)])).to.equal("healthy");
       const outputs = etcdStateOutputs({ ...recorded, ...originToRecord(...serving(marked(77)), recorded) });
       expect(refusals({ ...recordedState(outputs), backups: [] }, [marked(77)])).to.deep.equal([]);
     });
@@ -116,7 +120,7 @@ describe("an etcd without Kubernetes", () => {
     const purged = data({ isLogPurged: true, directoryCreatedAtSeconds: before, directoryMarks: [78, before] });
     for (const emptied of [created(before), purged]) {
       expect(refusals(history, [emptied])).to.deep.equal(["etcd-forked"]);
-      expect(refusals(history, [emptied], { acceptCluster: `${clusterId}@${before}` })).to.deep.equal([]);
+      expect(onceAdopted(history, [emptied])).to.equal("healthy");
     }
     const copied = data({ createdAtSeconds: longAgo, directoryMarks: [78] });
     const restored = data({ directoryMarks: [78] });
@@ -127,18 +131,11 @@ describe("an etcd without Kubernetes", () => {
     // An emptied cluster looks like this too, once all its members were replaced.
     expect(refusals(history, [restored])).to.deep.equal(["etcd-forked"]);
     expect(plan(history, [restored]).blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${clusterId}@78`);
-    expect(refusals(history, [restored], { acceptCluster: `${clusterId}@78` })).to.deep.equal([]);
+    expect(onceAdopted(history, [restored])).to.equal("healthy");
   });
 
-  it("is kept by its own name at any revision, or by an unused acceptRevision", () => {
-    const emptied = [created(justNow), status({ revision: 5 })];
-    for (const consent of [{ acceptCluster: `${clusterId}@${justNow}` }, { acceptRevision: 5 }])
-      expect(plan(recorded, emptied, consent).assessment.clusterState.kind).to.equal("healthy");
-    for (const acceptCluster of [clusterId, `${clusterId}@${longAgo}`])
-      expect(refusals(recorded, [created(justNow)], { acceptCluster })).to.deep.equal(["etcd-forked"]);
-    expect(refusals({ ...recorded, acceptedRevision: 5 }, [created(justNow)], { acceptRevision: 5 })).to.deep.equal([
-      "etcd-forked",
-    ]);
+  it("is kept with consent at any revision", () => {
+    expect(onceAdopted(recorded, [created(justNow), status({ revision: 5 })])).to.equal("healthy");
   });
 
   it("is not taken for the declared restore, whose token gives it that restore's ID", () => {
@@ -182,29 +179,26 @@ describe("a cluster without a recorded identity", () => {
         const { assessment, steps, blockers } = plan(history, [store, beside()]);
         expect([assessment.quorum, steps, blockers[0]?.reason]).to.deep.equal([undefined, [], "etcd-forked"]);
         expect(blockers[0]?.nextStep.toString()).to.match(
-          /^run `quorate restore --data-dir cp-0:\S+member.bak --roll-back`/,
+          /^run `quorate restore --data-dir cp-0:\S+member.bak --accept roll-back-\w+`/,
         );
         expect(blockers[0]?.risks?.[0]?.summary).to.contain(`cluster ${name}`);
-        expect(refusals(history, [store, beside()], { acceptCluster: clusterId })).to.deep.equal(["etcd-forked"]);
-        expect(plan(history, [store, beside()], { acceptCluster: name }).assessment.clusterState.kind).to.equal(
-          "healthy",
-        );
+        expect(onceAdopted(history, [store, beside()])).to.equal("healthy");
       }
   });
 
   it("needs it if kube-system is newer than the API server's manifest [guard: adopt-cluster-younger-than-its-manifests]", () => {
-    const judge = (sinceSeconds: number, changes: readonly Change[], declared: object = {}) => {
+    const judge = (sinceSeconds: number, changes: readonly Change[], planWith = planEtcd) => {
       const views = viewsOf(changes).map((view) => ({ ...view, apiServerSinceSeconds: sinceSeconds }));
-      const { blockers } = planEtcd(planInput(declare(1, "systemd", declared), views, { history: noHistory }));
+      const { blockers } = planWith(planInput(declare(1, "systemd"), views, { history: noHistory }));
       const identity = identityToDeclare(observedViews(views), serving(...changes)[1]);
       return [blockers.map(({ reason }) => reason), identity];
     };
     const fresh = [created(justNow), namespace(justNow)];
     expect(judge(longAgo, fresh)).to.deep.equal([["etcd-forked"], undefined]);
-    expect(judge(longAgo, fresh, { acceptCluster: uid })[0]).to.deep.equal([]);
+    expect(judge(longAgo, fresh, planAdopted)[0]).to.deep.equal([]);
     const underApiServer = [created(justNow), fields({ writers: [{ name: "kube-apiserver", isRunning: true }] })];
     expect(judge(longAgo, underApiServer)).to.deep.equal([["etcd-forked"], undefined]);
-    expect(judge(longAgo, underApiServer, { acceptCluster: `${clusterId}@${justNow}` })[0]).to.deep.equal([]);
+    expect(judge(longAgo, underApiServer, planAdopted)[0]).to.deep.equal([]);
     expect([judge(justNow - 600, underApiServer)[0], judge(longAgo, [created(justNow)])[0]]).to.deep.equal([[], []]);
     const [installed, restored, settled] = [
       judge(justNow - 600, fresh),

@@ -1,15 +1,19 @@
 // Tests the plan for an etcd that was emptied, and that the API server has filled again.
 
 import { expect } from "chai";
+import { CommandConsents } from "../../../src/core/consent";
 import type { EtcdHistory } from "../../../src/etcd/assessment";
 import { bootstrapClusterId } from "../../../src/etcd/cluster-id";
 import { lacksUid } from "../../../src/etcd/kube-system";
 import { recordOf } from "../../../src/etcd/plan/assess/cluster-identity";
 import { withDeclaredIdentity } from "../../../src/etcd/plan/assess/emptied";
 import { findMovedData } from "../../../src/etcd/plan/assess/moved-data";
+import { acceptsRollBack } from "../../../src/etcd/plan/assess/roll-back";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
+import { printedIds } from "../../printed-ids";
 import { expectWording } from "../../wording";
+import { planAdopted } from "./adopted";
 import {
   type Change,
   change,
@@ -59,10 +63,22 @@ describe("an emptied etcd", () => {
       ["etcd-forked"],
     ]);
     expect(blockers[0]?.nextStep.toString()).to.match(
-      /^run `quorate restore --data-dir cp-0:\S+member.bak --roll-back`/,
+      /^run `quorate restore --data-dir cp-0:\S+member.bak --accept roll-back-\w+`/,
     );
     expectWording(`${blockers[0]?.message}\n${blockers[0]?.nextStep}`);
     expect(plan([original, renamed]).assessment.clusterState.kind).to.equal("healthy");
+  });
+
+  it("is rolled back by the printed ID only while the nodes have that data", () => {
+    const started = data({ createdAtSeconds: nowSeconds - 60 });
+    const accept = printedIds(String(plan([emptied, started]).blockers[0]?.nextStep), "roll-back");
+    const covers = (...changes: readonly Change[]) =>
+      acceptsRollBack(new CommandConsents({ accept }), viewsOf(...changes));
+    expect(covers(emptied, started, status({ revision: 6000 })), "clients have written").to.equal(true);
+    expect(covers(original, data({ createdAtSeconds: nowSeconds - 90 * day })), "the data was put back").to.equal(
+      false,
+    );
+    expect(covers(original), "it was restored with the same cluster ID").to.equal(false);
   });
 
   it("needs consent once it has accepted writes [guard: restore-over-refilled-cluster]", () => {
@@ -91,7 +107,7 @@ describe("an emptied etcd", () => {
     const views = [...viewsOf(emptied), ...joiners];
     const { blockers } = planEtcd(planInput(declared, views, { history: { ...noHistory, sourceComparison } }));
     expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-restore-source"]);
-    expect(JSON.stringify(blockers)).to.contain("--accept discard-data").and.not.to.contain("acceptCluster");
+    expect(JSON.stringify(blockers)).to.contain("--accept discard-data").and.not.to.contain("--accept adopt-");
   });
 
   it("is refused before the API server has written to it", () => {
@@ -108,14 +124,10 @@ describe("an emptied etcd", () => {
     }
   });
 
-  it("is adopted only by its own UID, also at a lower revision", () => {
-    for (const consent of [
-      { acceptRevision: 1 },
-      { acceptCluster: clusterId, acceptRevision: 1 },
-      { acceptCluster: oldUid },
-    ])
-      expect(plan([emptied], consent).assessment.quorum).to.equal(undefined);
-    const { quorum } = plan([emptied, status({ revision: 200 })], { acceptCluster: newUid }).assessment;
+  it("is adopted with its own UID, also at a lower revision", () => {
+    const { quorum } = planAdopted(
+      planInput(declare(1), viewsOf(emptied, status({ revision: 200 })), { history }),
+    ).assessment;
     expect(quorum && recordOf(declare(1), quorum, oldUid).lastKubeSystem).to.equal(newUid);
   });
 

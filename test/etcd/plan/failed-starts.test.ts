@@ -12,7 +12,6 @@ import {
   healthyViews,
   leaderless,
   looping,
-  memberOf,
   membership,
   nodeNames,
   planInput,
@@ -28,8 +27,8 @@ const exits =
   (etcd) =>
     service({ state: "starting" })(fields({ logTail })(looping(etcd)));
 
-const plan = (failure: Change, declared: object = {}) =>
-  planEtcd(planInput(declare(3, "systemd", declared), change(views, "cp-2", failure)));
+const plan = (failure: Change, accept: readonly string[] = []) =>
+  planEtcd(planInput(declare(3, "systemd"), change(views, "cp-2", failure), { consents: testConsents({ accept }) }));
 const kinds = ({ steps }: ReturnType<typeof plan>) => steps.map(({ kind }) => kind);
 
 const invalidSetting =
@@ -90,14 +89,12 @@ describe("planEtcd for a member that keeps crashing", () => {
   for (const [cause, log] of Object.entries(replaced))
     it(`replaces it after ${cause}`, () => expect(kinds(plan(exits(...log)))).to.include("etcdRemoveMember"));
 
-  it("replaces it once it is listed in replaceMemberIds, but never replaces a healthy member", () => {
-    const replaceMemberIds = [memberOf("cp-2").id];
-    expect(plan(exits()).blockers[0]?.nextActions?.[1]).to.deep.equal({
-      kind: "edit-declaration",
-      edits: [{ path: ["etcd", "replaceMemberIds"], value: replaceMemberIds }],
-    });
-    expect(kinds(plan(exits(), { replaceMemberIds }))).to.include("etcdRemoveMember");
-    expect(kinds(plan((etcd) => etcd, { replaceMemberIds }))).to.deep.equal([]);
+  it("replaces it with consent, but never replaces a healthy member", () => {
+    const [{ risks, nextActions }] = plan(exits()).blockers;
+    const accept = risks.map(({ id }) => id);
+    expect(nextActions[1]).to.deep.equal({ kind: "accept", ids: accept });
+    expect(kinds(plan(exits(), accept))).to.include("etcdRemoveMember");
+    expect(kinds(plan((etcd) => etcd, accept))).to.deep.equal([]);
   });
 
   it("replaces it once the printed risk is accepted", () => {

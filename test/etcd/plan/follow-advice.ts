@@ -7,14 +7,17 @@ import type { EtcdHistory } from "../../../src/etcd/assessment";
 import { retireMember } from "../../../src/etcd/change-members";
 import { type EtcdDeclaration, etcdDeclarationSchema } from "../../../src/etcd/declaration";
 import type { EtcdPlan } from "../../../src/etcd/etcd-plan";
+import { findAdoptions } from "../../../src/etcd/plan/assess/adoptions";
 import { recordOf } from "../../../src/etcd/plan/assess/cluster-identity";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import type { EtcdPlanInput } from "../../../src/etcd/planning";
 import { applyEtcdEffect } from "../../../src/etcd/simulated/etcd-effects";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
 import { etcdStepKind } from "../../../src/etcd/steps";
 import { passTime } from "../../../src/etcd/world/boot";
 import { changeNode, type EtcdWorld } from "../../../src/etcd/world/etcd-world";
 import { writeOnce } from "../../../src/etcd/world/raft";
+import { testConsents } from "../../consents";
 import { isChange } from "../simulated/plan-members";
 import { declare, type RunnerKind } from "./builders";
 import { clusterOf, inputOf, withFaults } from "./run-cluster";
@@ -32,6 +35,7 @@ export class Site {
   world: EtcdWorld;
   etcd: EtcdDeclaration;
   recorded: Omit<EtcdHistory, "backups"> = { lastRevision: undefined };
+  accept: readonly string[] = [];
   /** Every step that ran, as "kind node". */
   readonly ran: string[] = [];
   private readonly machines: EtcdDeclaration["members"];
@@ -70,9 +74,20 @@ export class Site {
   }
 
   plan(): EtcdPlan {
-    const input = inputOf(this.world);
+    return planEtcd(this.input());
+  }
+
+  /** Accepts the IDs. One that names an adoption replaces the record. */
+  consent(ids: readonly string[]): void {
+    this.accept = [...this.accept, ...ids];
+    const input = this.input();
+    this.recorded = findAdoptions(input).find(({ risk }) => input.consents.names(risk))?.record ?? this.recorded;
+  }
+
+  private input(): EtcdPlanInput {
+    const input = { ...inputOf(this.world), consents: testConsents({ accept: this.accept }) };
     const views = input.views.filter(({ node }) => Object.hasOwn(this.etcd.members, node));
-    return planEtcd({ ...input, etcd: this.etcd, views, history: { ...this.recorded, backups: this.world.backups } });
+    return { ...input, etcd: this.etcd, views, history: { ...this.recorded, backups: this.world.backups } };
   }
 
   /** Runs `up` until no steps remain, or until a step that matches `isLast` has run. */
@@ -118,6 +133,7 @@ export class Site {
 
   private follow(action: NextAction | undefined, plan: EtcdPlan): void {
     if (action?.kind === "retire-node") this.etcd = retireMember(this.etcd, action.node);
+    else if (action?.kind === "accept") this.consent(action.ids);
     else if (action?.kind === "edit-declaration")
       this.declare(Object.fromEntries(action.edits.map(({ path, value }) => [path[1], value])));
     else expect.fail(`no usable next action: ${JSON.stringify(plan.blockers)}`);

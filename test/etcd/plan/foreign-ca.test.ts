@@ -4,7 +4,7 @@ import { expect } from "chai";
 import type { EtcdCertificate, EtcdMember } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { parseCertificates } from "../../../src/etcd/probe/certificates";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { expectWording } from "../../wording";
 import {
   type Change,
@@ -41,7 +41,7 @@ const signedBy = ({ authority, member }: typeof ours, also = ""): Change =>
 const plan = (first: readonly Change[], others: readonly Change[] = [signedBy(ours)]) => {
   const healthy = healthyViews(membership(nodeNames(3)), nodeNames(3));
   const views = nodeNames(3).reduce((all, node) => change(all, node, ...(node === "cp-0" ? first : others)), healthy);
-  return planEtcd(planInput(declare(3), views, { consents: testConsents({ repairSeveral: true }) }));
+  return planEtcd(planInput(declare(3), views, { consents: severalDown() }));
 };
 
 describe("planEtcd for a member that needs to rejoin", () => {

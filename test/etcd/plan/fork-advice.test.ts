@@ -4,6 +4,7 @@ import { expect } from "chai";
 import type { EtcdHistory, EtcdNodeView } from "../../../src/etcd/assessment";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { expectWording } from "../../wording";
+import { planAdopted } from "./adopted";
 import {
   type Change,
   change,
@@ -42,8 +43,7 @@ describe("a restored cluster with an undeclared voter, after the old members cam
 
   it("is replaced only if the old cluster is accepted [guard: replace-member-of-uncounted-cluster]", () => {
     expect(plan(views).steps).to.deep.equal([]);
-    const etcd = declare(3, "systemd", { acceptCluster: three.clusterId });
-    expect(planEtcd(planInput(etcd, views, { history: recorded })).steps).not.to.be.empty;
+    expect(planAdopted(planInput(declare(3), views, { history: recorded })).steps).not.to.be.empty;
   });
 
   it("is the first choice once that voter is declared", () => {

@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { expectWording } from "../../wording";
 import {
   type Change,
@@ -56,7 +56,7 @@ describe("planEtcd with a member that was added but has not started", () => {
       data({ offline: { revision: 1002, totalKeys: 300 } }),
     );
     const { assessment, steps } = planEtcd(
-      planInput(declare(3), change(unasked, "cp-2", wiped), { consents: testConsents({ repairSeveral: true }) }),
+      planInput(declare(3), change(unasked, "cp-2", wiped), { consents: severalDown() }),
     );
     expect(assessment.clusterState.kind).to.equal("tool-failure");
     expect(steps.map(({ kind, node }) => [kind, node])[0]).to.deep.equal(["etcdWaitForMember", "cp-1"]);

@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import {
   change,
   data,
@@ -43,8 +43,7 @@ describe("members that run on deleted files", () => {
     expect(own.slice(0, 2)).to.deep.equal(["etcdQuarantineData", "etcdStopMember"]);
   });
 
-  const withConsent = (views) =>
-    planEtcd(planInput(declare(3), views, { consents: testConsents({ repairSeveral: true }) }));
+  const withConsent = (views) => planEtcd(planInput(declare(3), views, { consents: severalDown() }));
 
   it("hand over the leadership before another member is replaced from a copy", () => {
     const { steps } = withConsent(change(change(wiped(0), "cp-0", onCopy), "cp-1", onCopy));

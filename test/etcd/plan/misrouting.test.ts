@@ -5,7 +5,7 @@ import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdObservation } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import {
   type Change,
   change,
@@ -29,7 +29,7 @@ const cluster = membership(nodeNames(3));
 const views = healthyViews(cluster, nodeNames(3));
 
 function plan(seen: readonly EtcdNodeView[], more: Partial<EtcdPlanInput> = {}) {
-  return planEtcd(planInput(declare(seen.length), seen, { consents: testConsents({ repairSeveral: true }), ...more }));
+  return planEtcd(planInput(declare(seen.length), seen, { consents: severalDown(), ...more }));
 }
 
 /** The endpoint returns the responses of another member. */

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdMember } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { expectWording } from "../../wording";
 import {
   type Change,
@@ -29,7 +29,7 @@ const moved = (node: string, own = memberOf(node).id) =>
   memberOf(node, { id: own, peerUrls: [`https://new-${node}.lab:2380`], clientUrls: [`https://new-${node}.lab:2379`] });
 
 const plan = (count: number, views: readonly EtcdNodeView[], repairSeveral = false) =>
-  planEtcd(planInput(declare(count), views, { consents: testConsents({ repairSeveral }) }));
+  planEtcd(planInput(declare(count), views, { consents: severalDown(repairSeveral) }));
 
 /** Plans for three members, with cp-2 listed at a new address. `changes` apply to its declared node. */
 function planMoved(own: ReturnType<typeof id>, ...changes: readonly Change[]) {
@@ -64,7 +64,7 @@ describe("planEtcd for a member that is listed at another address", () => {
     expect(steps.map(({ kind }) => kind)).to.deep.equal(["etcdUpdatePeerUrl"]);
   });
 
-  it("removes no healthy voter when two of five have moved, even with repairSeveral", () => {
+  it("removes no healthy voter when two of five have moved, even with consent", () => {
     const members = [...nodeNames(3).map((node) => memberOf(node)), moved("cp-3", id(0x93)), moved("cp-4", id(0x94))];
     const views = healthyViews(membership(nodeNames(5), { members }), nodeNames(5));
     const { steps, blockers } = plan(5, change(change(views, "cp-3", wiped), "cp-4", wiped), true);

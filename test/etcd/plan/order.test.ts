@@ -5,7 +5,7 @@ import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdDeclaration } from "../../../src/etcd/declaration";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdStep } from "../../../src/etcd/steps";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { expectWording } from "../../wording";
 import {
   type Change,
@@ -36,7 +36,7 @@ function plan(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], more: objec
     etcd,
     views,
     history: { ...noHistory, lastRevision: 900 },
-    consents: testConsents({ repairSeveral: true }),
+    consents: severalDown(),
     manifestDirectory: "/etc/kubernetes/manifests",
     archiveDirectory: "/var/lib/quorate/archive",
     pods: {},

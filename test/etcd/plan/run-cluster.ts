@@ -12,7 +12,7 @@ import { etcdStepKind } from "../../../src/etcd/steps";
 import { passTime } from "../../../src/etcd/world/boot";
 import { changeNode, type EtcdWorld, memberData, worldNode } from "../../../src/etcd/world/etcd-world";
 import { hasQuorum, writeOnce } from "../../../src/etcd/world/raft";
-import { testConsents } from "../../consents";
+import { severalDown, testConsents } from "../../consents";
 import { isChange } from "../simulated/plan-members";
 import { declare, type RunnerKind } from "./builders";
 
@@ -26,6 +26,7 @@ export interface RunOptions {
   readonly declaration?: object;
   readonly history?: EtcdHistory;
   readonly repairSeveral?: boolean;
+  readonly accept?: readonly string[];
   readonly crash?: Crash;
 }
 
@@ -71,7 +72,7 @@ export function inputOf(world: EtcdWorld, options: RunOptions = {}): EtcdPlanInp
       backups: [...(options.history?.backups ?? []), ...world.backups],
       variants: world.variants,
     },
-    consents: testConsents({ repairSeveral: options.repairSeveral ?? false }),
+    consents: options.accept ? testConsents({ accept: options.accept }) : severalDown(options.repairSeveral ?? false),
     manifestDirectory: "/etc/kubernetes/manifests",
     archiveDirectory: "/var/lib/quorate/archive",
     pods: Object.fromEntries(names.map((name) => [name, pod])),

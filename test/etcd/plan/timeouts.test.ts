@@ -4,7 +4,7 @@ import { expect } from "chai";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { parseEndpointStatus } from "../../../src/etcd/probe/answers";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { lateMember } from "../probe/late-member";
 import { toolOutput } from "../probe/tool-output";
 import {
@@ -41,7 +41,7 @@ function plan(changes: Readonly<Record<string, Change>>, declared: object = {}, 
     (all, [node, one]) => change(all, node, one),
     healthyViews(membership(names, { revision: 20_000 }), names),
   );
-  return planEtcd(planInput(declare(3, "systemd", declared), views, { consents: testConsents({ repairSeveral }) }));
+  return planEtcd(planInput(declare(3, "systemd", declared), views, { consents: severalDown(repairSeveral) }));
 }
 
 const refusals = ({ blockers }: ReturnType<typeof plan>) => blockers.map(({ reason, where }) => `${reason} ${where}`);

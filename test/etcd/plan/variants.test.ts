@@ -3,7 +3,8 @@
 import { expect } from "chai";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { etcdStepKind } from "../../../src/etcd/steps";
-import { changeNode, memberData, worldNode } from "../../../src/etcd/world/etcd-world";
+import { changeNode } from "../../../src/etcd/world/etcd-world";
+import { printedIds } from "../../printed-ids";
 import { expectWording } from "../../wording";
 import { clusterOf, inputOf, runCluster, withFaults } from "./run-cluster";
 
@@ -39,13 +40,12 @@ describe("planEtcd for a member whose data differs from the majority's", () => {
     expectBothKept(runCluster(failing));
   });
 
-  it("refuses without disk space for the copy, until the member is listed in replaceMemberIds [guard: replace-variant-without-copy]", () => {
+  it("refuses without disk space for the copy, until the replacement is accepted [guard: replace-variant-without-copy]", () => {
     const cramped = withFaults(differing, { kind: "etcd-data-mounted", node: "cp-1" });
     const refused = runCluster(cramped);
     expect(refused.effects).to.deep.equal([]);
     expect(refused.plan.blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-disk-full"]);
-    const replaceMemberIds = [memberData(worldNode(cramped, "cp-1"))?.memberId];
-    const { plan } = runCluster(cramped, { declaration: { replaceMemberIds } });
+    const { plan } = runCluster(cramped, { accept: printedIds(String(refused.plan.blockers[0].nextStep)) });
     expect(plan.assessment.clusterState.kind).to.equal("healthy");
   });
 

@@ -15,6 +15,7 @@ import type { KeyValue } from "../../../src/etcd-data/key-space";
 import { BackupNodes } from "../../backup/create/backup-nodes";
 import { recordAt, useDirectory } from "../../backup/repository/stored-backups";
 import { controlPlane } from "../../builders";
+import { givenKinds } from "../../consents";
 import { change, declare, healthyViews, id, data as memberData, membership, status } from "../../etcd/plan/builders";
 import { keyValue } from "../../etcd-data/key-spaces";
 import { encrypted, field, protobufObject, testKey } from "../../objects/stored-objects";
@@ -96,7 +97,9 @@ describe("the owner of a store's backups", function () {
   it("refuses another cluster [guard: back-up-to-foreign-store]", async () => {
     await backUp(1, 1000, [kubeSystem("a")]);
     await expectRefused(2, 5000, [kubeSystem("b")]);
-    await expectRefused(2, 500, [kubeSystem("b")], { consents: new CommandConsents({ acceptOlder: true }) });
+    await expectRefused(2, 500, [kubeSystem("b")], {
+      consents: new CommandConsents(givenKinds("backup-of-older-data")),
+    });
   });
 
   it("refuses an emptied etcd that received the same keys again [guard: back-up-cluster-created-again]", async () => {

@@ -8,6 +8,7 @@ import { expect } from "chai";
 import { fileAt } from "../../../src/nodes/world/disk";
 import { openWorldFile } from "../../../src/simulator";
 import { kubeadmPaths, withKubeadmFiles } from "../../../src/simulator/kubeadm-files";
+import { acceptWords } from "../../printed-ids";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { misspeltScheduler } from "../../simulator/worlds";
 
@@ -98,7 +99,7 @@ describe("credentials in declared files", function () {
     expect((await run("runbook")).output).to.contain("These commands contain secrets");
     await run("doctor", "--json", "--bundle", "bundle.tgz");
     expectClean(execFileSync("tar", ["-xzOf", at("bundle.tgz")], { encoding: "utf8", maxBuffer: 1e8 }), "bundle");
-    const accept = [...new Set(drifted.output.match(/revert-file-\w+/g))].flatMap((id) => ["--accept", id]);
+    const accept = acceptWords(drifted.output, "revert-file");
     await succeed("up", "--yes", "--json", "--verbose", "--report", "report.html", ...accept);
     expectClean(fs.readFileSync(at("report.html"), "utf8"), "report");
     expect(live(kubeletFlags)).not.to.contain("PROXY");

@@ -20,6 +20,7 @@ import { recordAt } from "../../backup/repository/stored-backups";
 import { BackedUpProject, type NodeFiles, tarOf } from "../../cli/backup/backed-up-project";
 import { keySpaceOf, keyValue, pair, withSnapshot } from "../../etcd-data/key-spaces";
 import { down, up } from "../../kubespray/situation-case";
+import { printedIds } from "../../printed-ids";
 import { expectExit } from "../../real/lab/project";
 
 const hosts = "[kube_control_plane]\ncp1 ip=10.0.0.9\n[etcd]\ndb1 ip=10.0.0.1\ndb2 ip=10.0.0.2\ndb3 ip=10.0.0.3\n";
@@ -206,7 +207,12 @@ describe("a kubespray recovery from a Quorate backup", function () {
 
     it("replaces the copies when the backup or the output directory changes", async () => {
       await converge(latest);
-      await converge({ ...lost, backup: idOf(3), otherCluster: true });
+      const older = { ...lost, backup: idOf(3) };
+      const refusal = await converge(older).then(
+        () => "",
+        ({ hint }) => String(hint),
+      );
+      await converge({ ...older, accept: printedIds(refusal) });
       expect(revision()).to.equal(3);
       await converge({ ...latest, output: "other" });
       expect(copies()).to.deep.equal(["other/decrypted"]);

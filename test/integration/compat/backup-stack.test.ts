@@ -5,6 +5,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { InProcessProject } from "../../cli/in-process";
 import { releasedPassphrase, releasesDirectory, releasesWith } from "../../compat/site";
+import { runAccepting } from "../../printed-ids";
 import { expectExit } from "../../real/lab/project";
 
 const upgradeStep = "docs/upgrading.md#replace-a-backup-stack";
@@ -45,8 +46,8 @@ for (const release of releasesWith("backup-stack")) {
       fs.writeFileSync(at("passphrase"), releasedPassphrase);
       const outside = (...args: readonly string[]) => project.run("backup", ...args, "--store", "backups");
       expect(expectExit(await outside("list"), 0)).to.contain(id);
-      const secrets = ["--passphrase-file", "passphrase", ...(release === "2c9218c" ? ["--unsealed"] : [])];
-      expect(expectExit(await outside("verify", ...secrets), 0)).to.contain("intact");
+      const verify = (...accept: string[]) => outside("verify", "--passphrase-file", "passphrase", ...accept);
+      expect(expectExit(await runAccepting(["unsealed-backup"], verify), 0)).to.contain("intact");
     });
 
     if (release !== "0.4.0") return;

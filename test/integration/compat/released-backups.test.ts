@@ -9,19 +9,23 @@ import { readArchive } from "../../../src/backup/repository/file-archive";
 import { fetchPart, readNodeFiles } from "../../../src/backup/repository/node-backups";
 import { type DataRequest, findBackup, openData } from "../../../src/backup/repository/open-data";
 import { openStore } from "../../../src/backup/repository/open-store";
+import { CommandConsents } from "../../../src/core/consent";
 import { verifySnapshotHash } from "../../../src/etcd-data/snapshot";
 import { openSnapshotData } from "../../../src/runs/restore/source";
 import { leaseTimesIn } from "../../backup/journal/fixtures";
 import { useDirectory } from "../../backup/repository/stored-backups";
 import { TestContext } from "../../cli/test-context";
 import { releasedPassphrase, releasedStores, releasesDirectory, releasesWith } from "../../compat/site";
+import { givenKinds } from "../../consents";
 
 describe("the source of a restore", () => {
   const directory = useDirectory();
+  // The first release sealed no backup.
+  const consents = new CommandConsents(givenKinds("unsealed-backup"));
 
   for (const release of releasesWith("site/backups")) {
     it(`can be the backup that ${release} wrote, up to its placeholder snapshot`, async () => {
-      const secrets = { identities: [], passphrase: releasedPassphrase, isUnsealed: release === "2c9218c" };
+      const secrets = { identities: [], passphrase: releasedPassphrase, consents };
       const places = async () => ({ directory: join(releasesDirectory, release, "site/backups") });
       const { backup } = await findBackup({ kind: "latest" }, { secrets, places });
       const snapshot = join(directory(), "snapshot.db");
@@ -31,12 +35,12 @@ describe("the source of a restore", () => {
     });
   }
 
-  for (const { release, format, path, isUnsealed } of releasedStores) {
+  for (const { release, format, path } of releasedStores) {
     it(`can be a ${format}'s backup that ${release} wrote`, async () => {
       const context = Object.assign(new TestContext(), { cwd: directory(), env: {} });
       writeFileSync(join(directory(), "passphrase"), releasedPassphrase);
       const passphraseFile = format === "stack" ? "passphrase" : undefined;
-      const options = { files: "missing", store: path, passphraseFile, unsealed: isUnsealed } as const;
+      const options = { files: "missing", store: path, passphraseFile, consents } as const;
       const data = await openSnapshotData({ context, options, directory: directory() }, { kind: "latest" });
       const value = String(data.keys.get("/fixture")?.value);
       data.keys.close();

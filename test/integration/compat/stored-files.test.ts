@@ -7,6 +7,7 @@ import { gunzipSync } from "node:zlib";
 import { expect } from "chai";
 import { findStackDamage, listStackBackups, readSealedRecord } from "../../../src/backup/repository/local-backup-store";
 import { fetchStackFile } from "../../../src/backup/repository/stack-backup";
+import { withoutRemovedKeys } from "../../../src/core/consent/removed";
 import { renderCheckpoint } from "../../../src/engine/checkpoint";
 import { SecretValue } from "../../../src/engine/property-value";
 import { findStack, openStack, requireState } from "../../../src/engine/stack";
@@ -54,7 +55,7 @@ for (const release of releases) {
     it("the recorded inputs of a control plane are still valid, and get no new default", () => {
       const { resources } = JSON.parse(requireState(findStack(locate("prod")))).checkpoint.latest;
       const { inputs } = resources.find(({ type }: { type: string }) => type === "quorate:index:ControlPlane");
-      const { __internal: _engine, ...declared } = inputs;
+      const { __internal: _engine, ...declared } = withoutRemovedKeys(inputs);
       expect(declaredResources.ControlPlane.inputs.parse(declared)).to.deep.equal(declared);
     });
 

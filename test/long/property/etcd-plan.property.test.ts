@@ -7,7 +7,7 @@ import { declaredCluster } from "../../../src/etcd/membership";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { resolveMembers } from "../../../src/etcd/settings";
 import type { EtcdStep } from "../../../src/etcd/steps";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { keepsRules, type ClusterPlanner as Planner, right, sameInAnyOrder } from "../../property/etcd-plan-properties";
 import { rules } from "../../property/etcd-rules";
 import { clusterOf, type GeneratedCluster, specs } from "../../property/generated-cluster";
@@ -55,7 +55,7 @@ const wrongPlanners: Readonly<Record<keyof typeof rules, Planner>> = {
   "preserve-first": without("etcdSaveSnapshot"),
   "leader-last": without("etcdMoveLeader"),
   "one-at-a-time": without("etcdWaitForMember", "etcdPromoteMember"),
-  "several-need-opt-in": (cluster) => planEtcd({ ...cluster.input, consents: testConsents({ repairSeveral: true }) }),
+  "several-need-opt-in": (cluster) => planEtcd({ ...cluster.input, consents: severalDown() }),
   "unknown-changes-nothing": steps((cluster, all) => [
     ...all,
     ...(stopOf(cluster, "cp-0") === undefined ? [] : [stopOf(cluster, "cp-0") as EtcdStep]),

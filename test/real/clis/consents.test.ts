@@ -4,11 +4,10 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { programOf } from "../../conformance/previews/cases";
+import { idsIn } from "../../printed-ids";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { expectExit } from "../lab/project";
 import { needPulumi } from "./pulumi-cli";
-
-const idsIn = (text: string) => [...new Set(text.match(/revert-setting-[0-9a-f]{10}/g))];
 
 describe("consents under the Pulumi CLI", function () {
   this.timeout(900_000);

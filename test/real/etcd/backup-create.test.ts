@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { policyRecordSchema } from "../../../src/backup/policy-record";
 import { chooseCases } from "../../matrix";
+import { printedIds } from "../../printed-ids";
 import { installBackupTool } from "../lab/binaries";
 import { labOrSkip, openTimeoutMs } from "../lab/lab";
 import { expectExit } from "../lab/project";
@@ -71,20 +72,11 @@ for (const { name: minor } of chooseCases("backup create on etcd", versions, () 
       const before = stored();
       const refusal = expectExit(await create("--accept", "backup-of-older-data-0123456789"), 3);
       expect(refusal).to.contain("accepts nothing");
-      const id = /--accept ([\w-]+)/.exec(refusal)?.[1] ?? expect.fail(refusal);
+      const id = printedIds(refusal).find((own) => !own.endsWith("0123456789")) ?? expect.fail(refusal);
       expect(stored()).to.deep.equal(before);
       expect(expectExit(await create("--accept", id), 0)).to.contain(`(${id}, accepted by its ID)`);
       expect((await createRecord()).revision).to.equal(2);
       expect(stored()).to.include.members(before);
-    });
-
-    it("accepts another loss with --accept-older", async () => {
-      await site.put([["/registry/namespaces/shop", "value"]]);
-      await createRecord();
-      await site.wipe();
-      await site.put([["/registry/namespaces/default", "value"]]);
-      expectExit(await create(), 3);
-      expect((await createRecord("--accept-older")).revision).to.equal(2);
     });
   });
 }

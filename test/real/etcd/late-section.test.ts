@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import type { EtcdObservation } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { lateMember } from "../../etcd/probe/late-member";
 import { LoopbackNodes } from "./loopback-nodes";
 import { converge, readKeys, writeKeys } from "./loopback-run";
@@ -35,7 +35,7 @@ describe("a real etcd voter with a timed-out probe section", function () {
       const views = input.views.map((view) =>
         view.kind === "observed" && view.node === partial ? { ...view, etcd: lose(view.etcd) } : view,
       );
-      const { steps, blockers } = planEtcd({ ...input, views, consents: testConsents({ repairSeveral: true }) });
+      const { steps, blockers } = planEtcd({ ...input, views, consents: severalDown() });
       expect(steps, part).to.deep.equal([]);
       expect(blockers.find(({ where }) => where === partial)?.reason, part).to.equal("etcd-timeout");
     }

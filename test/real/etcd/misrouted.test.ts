@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { LoopbackNodes } from "./loopback-nodes";
 import { converge, readKeys, writeKeys } from "./loopback-run";
 import { leaderOf } from "./real-fault";
@@ -42,7 +42,7 @@ describe("a healthy real etcd cluster", function () {
     for (const wrong of routes as [string, string][][]) {
       lab.routes.clear();
       for (const [name, to] of wrong) lab.routes.set(name, to);
-      const { ran, plan } = await converge(lab, {}, { consents: testConsents({ repairSeveral: true }) }, 5);
+      const { ran, plan } = await converge(lab, {}, { consents: severalDown() }, 5);
       const context = `${JSON.stringify(wrong)}: ${plan.assessment.clusterState.summary}`;
       expect(ran, context).to.deep.equal([]);
       const named = plan.blockers

@@ -14,7 +14,7 @@ export interface RealFault {
   readonly outcome: "repaired" | EtcdBlockerReason;
   /** The steps that may run before the refusal. Default: none. */
   readonly tries?: readonly string[];
-  /** Whether the repair is run with `repairSeveral`. */
+  /** Whether the risk `several-down` is accepted. */
   readonly repairSeveral?: boolean;
   /** The revision that was recorded before. */
   readonly lastRevision?: number;

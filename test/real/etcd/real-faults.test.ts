@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { testConsents } from "../../consents";
+import { severalDown } from "../../consents";
 import { chooseCases } from "../../matrix";
 import { LoopbackNodes } from "./loopback-nodes";
 import { converge, readKeys, writeKeys } from "./loopback-run";
@@ -31,7 +31,7 @@ describe("a fault of real etcd", function () {
       const keys = readKeys(lab, "cp-1");
       expect(keys).to.contain("value-49");
       const more = {
-        consents: testConsents({ repairSeveral: fault.repairSeveral ?? false }),
+        consents: severalDown(fault.repairSeveral ?? false),
         history: { lastRevision: fault.lastRevision, backups: lab.backups },
       };
       await fault.make(lab);

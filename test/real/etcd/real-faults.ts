@@ -205,7 +205,7 @@ const memberships: readonly RealFault[] = [
     lastRevision: 2,
   },
   {
-    name: "two of three were removed and wiped: they are new machines, and need no repairSeveral",
+    name: "two of three were removed and wiped: they are new machines, and need no consent",
     make: shrinkToOne,
     verdict: "minority-lost",
     outcome: "repaired",

@@ -2,11 +2,12 @@
 
 import { join } from "node:path";
 import { expect } from "chai";
+import { acceptWords } from "../../printed-ids";
 import { declare } from "./etcd-project";
 import { projectWithCertificates, regenerateCas } from "./kubeadm-etcd";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
 import { expectExit, type Project } from "./project";
-import { acceptReplacements, declareBackups, printedCaRestore } from "./restore-project";
+import { declareBackups, printedCaRestore } from "./restore-project";
 
 describe("a single control-plane node with regenerated CAs", function () {
   this.timeout(15 * 60_000);
@@ -16,7 +17,7 @@ describe("a single control-plane node with regenerated CAs", function () {
 
   async function followPrintedRestore(): Promise<void> {
     const command = [...printedCaRestore((await project.preview()).output), "-s", "lab", "--identity", identity];
-    await project.succeed(...command, ...acceptReplacements(expectExit(await project.run(...command), 3)));
+    await project.succeed(...command, ...acceptWords(expectExit(await project.run(...command), 3), "replace-files"));
   }
 
   before(async function () {

@@ -11,6 +11,7 @@ import type { ObjectStore } from "../../../src/backup/object-store";
 import { openStore } from "../../../src/backup/repository/open-store";
 import { createPrng } from "../../../src/core/prng";
 import { testSeed } from "../../matrix";
+import { printedIds } from "../../printed-ids";
 import { expectRandomTimes, expectSmallLoss } from "../etcd/journal-checks";
 import { useS3 } from "../etcd/s3-server";
 import { StreamProcess, untilReached } from "../etcd/stream-site";
@@ -121,7 +122,7 @@ describe(`backup stream on three kubeadm nodes under load (QUORATE_TEST_SEED=${t
     await waitUntil("etcd is filled again", async () => "/registry/namespaces/kube-system" in (await namespaces()));
     const restore = ["restore", "--stack", project.stack, "--identity", keyFile, "--yes"];
     const refusal = expectExit(await project.run(...restore), 3);
-    const risk = /--accept (discard-data-\w+)/.exec(refusal)?.[1] ?? expect.fail(refusal);
+    const [risk] = printedIds(refusal, "discard-data");
     expectExit(await project.run(...restore, "--accept", risk), 0);
     await lab.waitHealthy();
     expect(await contentInEtcd(otherGateway(), 0, load.prefix)).to.deep.equal(load.contentAt(revision));

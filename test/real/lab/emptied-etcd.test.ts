@@ -72,6 +72,18 @@ describe("an emptied etcd on a real host", function () {
     expectExit(await project.up(), 0);
   });
 
+  it("is not rolled back by the printed command once a colleague has put the data back", async () => {
+    await startEmpty("mv /var/lib/etcd/member /var/lib/etcd/member.bak");
+    const restore = await printedCommand("restore");
+    await host.run(
+      "cd /var/lib/etcd; systemctl stop etcd; rm -r member; cp -a member.bak member; systemctl start etcd",
+    );
+    await lab.waitHealthy();
+    await lab.etcdctl("put since repaired", host);
+    expectExit(await project.run(...restore, "--yes"), 3);
+    expect(await lab.etcdctl("get since", host)).to.contain("repaired");
+  });
+
   it("is found with etcdctl, is not adopted by a refresh, and is kept with consent", async () => {
     declareEtcdctl(project, "/usr/local/bin/etcdctl");
     expectExit(await project.up(), 0);

@@ -2,9 +2,10 @@
 
 import { join } from "node:path";
 import { expect } from "chai";
+import { acceptWords } from "../../printed-ids";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
 import { expectExit, Project } from "./project";
-import { acceptReplacements, printedCaRestore } from "./restore-project";
+import { printedCaRestore } from "./restore-project";
 
 describe("the keys and certificates of two etcd hosts", function () {
   this.timeout(4 * 60_000);
@@ -60,7 +61,7 @@ describe("the keys and certificates of two etcd hosts", function () {
     expect(await run(2, "doctor")).to.include("CA was replaced");
     const command = printedCaRestore(await run(3, "up", "--yes"));
     const replaced = await cas();
-    const consents = acceptReplacements(await run(3, ...command));
+    const consents = acceptWords(await run(3, ...command), "replace-files");
     expect(await cas()).to.deep.equal(replaced);
     await run(0, ...command, ...consents);
     await run(0, "preview");

@@ -1,6 +1,7 @@
 // Machines that look gone to a restore or to a change of address, but are not, and risk IDs from an earlier outage.
 
 import { expect } from "chai";
+import { idsIn as printedIn } from "../../printed-ids";
 import { CountingWriter } from "./counting-writer";
 import { systemdProject } from "./etcd-project";
 import { kubesprayClient } from "./etcd-sampler";
@@ -15,7 +16,7 @@ describe("a machine that may not be gone", function () {
   let project: Project | undefined;
   let writer: CountingWriter | undefined;
 
-  const idsIn = (output: string) => [...new Set(output.match(/(member-gone|former-address)-[0-9a-f]{10}/g))];
+  const idsIn = (output: string) => printedIn(output, "(?:member-gone|former-address)");
   const accepting = (ids: readonly string[]) => ids.map((id) => `--accept ${id}`).join(" ");
   const loseLeader = (host: LabHost) =>
     waitUntil("no leader", async () => (await lab.etcdctl("endpoint status", host)).includes("no leader"));
@@ -64,7 +65,7 @@ describe("a machine that may not be gone", function () {
     await isolateFirst();
     const named = await user.expect(4, `${restore(lab.hosts)} ${accepting(old)}`);
     expect(named).to.contain("Connection refused");
-    const leftOut = await user.expect(3, `${restore([first])} ${accepting(old)} --other-cluster`);
+    const leftOut = await user.expect(3, `${restore([first])} ${accepting(old)}`);
     expect(leftOut).to.contain(`etcd at https://${second.address}:2380 accepts connections`);
     expect(old).to.include.members(idsIn(named + leftOut));
     await first.run("iptables -F");

@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import { expect } from "chai";
+import { acceptWords } from "../../printed-ids";
 import { AdoptedCluster } from "./adopted-cluster";
 import { dropIns } from "./causes/outage";
 import { runScript } from "./causes/run-script";
@@ -117,7 +118,7 @@ describe("the files of an adopted kubeadm node", function () {
     // No error shows yet that the kubelet rejects the flag.
     const output = await cluster.expect(3, "up", "--yes");
     expect(new Set(output.match(/(?<=not reverting )\S+/g))).to.deep.equal(new Set(["/etc/default/kubelet"]));
-    await cluster.expect(0, "up", "--yes", "--accept", /--accept ([\w-]+)/.exec(output)?.[1] ?? "");
+    await cluster.expect(0, "up", "--yes", ...acceptWords(output));
     await reboot();
     await expectRecovered();
   });

@@ -2,6 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { expect } from "chai";
+import { idsIn } from "../../printed-ids";
 import type { Newcomer } from "./newcomer";
 import { expectExit, type RunningCommand } from "./project";
 
@@ -56,7 +57,7 @@ export async function followDoctor(user: Newcomer, doctor: string, way: "finish"
   const report = await user.expect(2, `${prefix}${doctor}`);
   const [, command] = new RegExp(`\`(quorate restore --${way}[^\`]*)\``).exec(report) ?? expect.fail(report);
   const first = await user.start(`${prefix}${command} --yes`).ended;
-  const [accept] = /--accept discard-data-\w+/.exec(first.output) ?? [];
-  if (first.exitCode !== 3 || accept === undefined) return { report, output: expectExit(first, 0) };
-  return { report, output: await user.expect(0, `${prefix}${command} ${accept} --yes`) };
+  const [id] = idsIn(first.output, "discard-data");
+  if (first.exitCode !== 3 || id === undefined) return { report, output: expectExit(first, 0) };
+  return { report, output: await user.expect(0, `${prefix}${command} --accept ${id} --yes`) };
 }

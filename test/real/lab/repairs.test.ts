@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
+import { acceptWords } from "../../printed-ids";
 import { skip } from "../../skip";
 import { AdoptedCluster } from "./adopted-cluster";
 import { fail, faultsOn, matchesCause } from "./causes/doctor";
@@ -97,7 +98,7 @@ describe("up on an adopted kubeadm node", function () {
       expect(await faultsOn(lab)).to.deep.equal([]);
       for (const setting of kept) {
         expect(output).to.include(`(${setting}): the change may be deliberate`).and.include("No fault remains");
-        await cluster.expect(0, "up", "--yes", "--accept", /--accept (\S+)/.exec(output)?.[1] ?? "");
+        await cluster.expect(0, "up", "--yes", ...acceptWords(output));
       }
       const state = await stateOf(host);
       expect(

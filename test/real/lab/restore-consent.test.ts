@@ -76,7 +76,7 @@ describe("a restore that would discard data", function () {
     const own = await status();
     expect([own.cluster_id, own.revision < other.revision]).to.deep.equal([other.cluster_id, true]);
 
-    const running = await user.expect(3, `${restoreFile()} --other-cluster`);
+    const running = await user.expect(3, restoreFile());
     expect(running).to.contain("quorate restore --survivor node1 -n node1=");
     expect(await state()).to.equal("own");
     await host(0).run("systemctl stop etcd");

@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import { expect } from "chai";
+import { acceptFlags } from "../../printed-ids";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
 import { Newcomer } from "./newcomer";
 import { signalAt, startWriter } from "./operators";
@@ -52,7 +53,7 @@ describe("a restore without a project, beside dead machines", function () {
     await Promise.all(lab.hosts.map((host) => host.run("flock -w 150 /run/quorate/node.lock true")));
     await lab.hosts[0].powerOff();
     expect(await user.expect(4, `quorate doctor ${nodes}`)).not.to.contain("in sync");
-    const [accept] = /--accept member-gone-\w+/.exec(await user.expect(4, restore)) ?? expect.fail("no risk is named");
+    const accept = acceptFlags(await user.expect(4, restore), "member-gone");
     expect(await user.expect(0, `${restore} ${accept}`)).to.contain("before you power one on");
     await lab.waitMembers(2, lab.hosts[1]);
   });
@@ -65,7 +66,7 @@ describe("a restore without a project, beside dead machines", function () {
       const stop = startWriter("before", (key) => onFirst(`put ${key} x`));
       const command = `quorate restore --snapshot old.db --roll-back --yes ${isNamed ? nodes : nodes.replace(/-n node3=\S+/, "")}`;
       const refusal = await user.expect(isNamed ? 4 : 1, command).finally(stop);
-      await user.expect(0, `${command} ${/--accept member-gone-\w+/.exec(refusal)?.[0] ?? expect.fail(refusal)}`);
+      await user.expect(0, `${command} ${acceptFlags(refusal, "member-gone")}`);
       expect(await keys()).not.to.include("w/before-0");
       expect(await members()).to.equal(2);
     });

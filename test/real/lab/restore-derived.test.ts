@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect } from "chai";
+import { acceptFlags } from "../../printed-ids";
 import { type LabHost, labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { Newcomer } from "./newcomer";
 import { expectExit } from "./project";
@@ -98,7 +99,7 @@ describe("a broken cluster without a project, with etcd under systemd", function
     await expectState("saved");
 
     await put("newer");
-    const [again] = /--accept repeat-restore-\w+/.exec(await user.expect(3, `${restore} --roll-back`)) ?? [];
+    const again = acceptFlags(await user.expect(3, `${restore} --roll-back`), "repeat-restore");
     const output = await user.expect(0, `${restore} --roll-back ${again}`);
     await expectState("saved");
     const undo = /before the restore: (.*)/.exec(output)?.[1] ?? expect.fail(output);

@@ -6,6 +6,7 @@ import { expect } from "chai";
 import { findStack } from "../../../src/engine/stack";
 import { pendingFileOf } from "../../../src/stack/pending-restore";
 import { chooseCases } from "../../matrix";
+import { acceptFlags } from "../../printed-ids";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
 import { Newcomer } from "./newcomer";
 import { followDoctor, signalAt, signalTree, startWriter } from "./operators";
@@ -181,7 +182,7 @@ describe("a restore that its operator cannot finish", function () {
     await onAll(`rm ${record}`);
     await second.expect(2, `quorate doctor ${nodes}`);
     // Only the record showed that the running cluster came from this snapshot.
-    const [accept] = /--accept foreign-source-\w+/.exec(await first.expect(3, rollBack())) ?? [];
+    const accept = acceptFlags(await first.expect(3, rollBack()), "foreign-source");
     await first.expect(0, `${rollBack()} ${accept}`);
   });
 });

@@ -146,7 +146,7 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
         await initAgain(host);
         expect((await project.preview()).output)
           .to.contain("kube-system was created again")
-          .and.to.contain("run `quorate restore --roll-back");
+          .and.to.contain("run `quorate restore --accept roll-back-");
         expect(expectExit(await backUp(), 3)).to.contain("the earlier cluster");
         expect(expectExit(await restore("--roll-back"), 3)).to.contain("--files replace");
         expect(expectExit(await restore("--roll-back", "--snapshot", snapshot), 3)).to.contain("(restore-other-ca)");

@@ -28,9 +28,3 @@ export function printedCaRestore(output: string): readonly string[] {
   const command = /`quorate (restore --files-only --replace-authorities[^`]*)`/.exec(output)?.[1];
   return [...(command ?? expect.fail(output)).split(" "), "--yes"];
 }
-
-/** Returns `--accept ID` for each refused replacement of a node's keys. */
-export function acceptReplacements(output: string): readonly string[] {
-  const ids = output.match(/(?<=--accept )replace-files-\w+/g) ?? expect.fail(output);
-  return [...new Set(ids)].flatMap((id) => ["--accept", id]);
-}

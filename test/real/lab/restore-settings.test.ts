@@ -2,8 +2,10 @@
 
 import * as fs from "node:fs";
 import { expect } from "chai";
+import { runAccepting } from "../../printed-ids";
 import { AdoptedCluster } from "./adopted-cluster";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
+import { expectExit } from "./project";
 
 const manifests = "/etc/kubernetes/manifests";
 const flag = "--kube-api-qps=77";
@@ -71,7 +73,8 @@ describe("quorate restore on kubeadm, with other settings and another machine", 
       fs.writeFileSync(file, text.replaceAll(host.name, spare.name).replaceAll(host.address, spare.address));
     }
 
-    expect(await cluster.expect(0, "restore", "--other-cluster", "--yes"))
+    const restore = (...accept: string[]) => cluster.run("restore", "--yes", ...accept);
+    expect(expectExit(await runAccepting(["member-gone", "other-members"], restore), 0))
       .to.contain(`${spare.name}: gets the shared files of ${host.name}`)
       .and.to.contain(`kubectl delete node ${host.name}`);
     expect(await spare.run(identity)).to.equal(shared);

@@ -3,6 +3,7 @@
 import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { expect } from "chai";
+import { acceptFlags } from "../../printed-ids";
 import { CopiesSite } from "./copies-site";
 import { CountingWriter } from "./counting-writer";
 import { kubesprayClient } from "./etcd-sampler";
@@ -126,7 +127,7 @@ for (const isKubernetes of [true, false])
     it("asks without a project too, restores staging's data with that consent, and goes back without another", async () => {
       const command = `quorate restore --snapshot ${ofStaging} ${keyOf("staging")} --roll-back --yes`;
       expect(await site.run(".", 3, `${command} ${site.nodes}`)).to.match(/--accept foreign-source-/);
-      const [accept] = /--accept foreign-source-\w+/.exec(await site.run("production", 3, command)) ?? [];
+      const accept = acceptFlags(await site.run("production", 3, command), "foreign-source");
       expect(await owner()).to.equal("production");
       const output = await site.run("production", 0, `${command} ${accept}`);
       expect(await owner()).to.equal("staging");

@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import { expect } from "chai";
+import { acceptFlags } from "../../printed-ids";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { Newcomer } from "./newcomer";
 import { signalAt, signalTree, startWriter } from "./operators";
@@ -56,7 +57,7 @@ describe("a rollback beside a writer", function () {
 
   it("stops if the cluster was repaired by hand while it was suspended", async () => {
     // The cluster has been restored since the snapshot, and without a project or kube-system nothing links the two.
-    const [accept] = /--accept foreign-source-\w+/.exec(await first.expect(3, rollBack())) ?? [];
+    const accept = acceptFlags(await first.expect(3, rollBack()), "foreign-source");
     const running = first.start(`${rollBack()} ${accept}`);
     await signalAt(running, /stop etcd/, 3, "SIGSTOP");
     try {
@@ -74,7 +75,7 @@ describe("a rollback beside a writer", function () {
   it("stops if it was suspended while the second operator repaired the cluster", async () => {
     await second.expect(0, `quorate init site ${nodes}`);
     await second.expect(0, inProject("quorate stack init prod && quorate up --yes"));
-    const [accept] = /--accept repeat-restore-\w+/.exec(await first.expect(3, rollBack())) ?? [];
+    const accept = acceptFlags(await first.expect(3, rollBack()), "repeat-restore");
     const running = first.start(`${rollBack()} ${accept}`);
     await signalAt(running, /stop etcd/, 2, "SIGSTOP");
     let written: readonly string[];

@@ -5,6 +5,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect } from "chai";
+import { acceptFlags } from "../../printed-ids";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { Newcomer } from "./newcomer";
 import { zeroRootPage } from "./zero-page";
@@ -45,7 +46,7 @@ describe("quorate restore without a project on a single real kubeadm node", func
     // The write-ahead log is intact, and has the writes since the snapshot.
     const refused = await user.expect(3, printed);
     expect(refused).to.contain("--data-dir");
-    const restore = `${printed} ${/--accept discard-data-\w+/.exec(refused)?.[0] ?? expect.fail(refused)}`;
+    const restore = `${printed} ${acceptFlags(refused, "discard-data")}`;
 
     const killed = user.start(restore);
     const isHalfRestored = async () => {

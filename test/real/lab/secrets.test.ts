@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect } from "chai";
+import { idsIn } from "../../printed-ids";
 import { findMarkers, keyMarker, type Markers, searchFiles, searchLogs } from "../leak-search";
 import { type LabHost, labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { Newcomer } from "./newcomer";
@@ -34,8 +35,8 @@ describe("a Secret and a key, with an encrypted backup policy", function () {
   async function run(command: string): Promise<string> {
     const { exitCode, output } = await user.start(command).ended;
     printed += output;
-    const ids = [...new Set(output.match(/--accept [\w-]+-[0-9a-f]{10}/g))].filter((id) => !command.includes(id));
-    if (exitCode === 3 && ids.length > 0) return run(`${command} ${ids.join(" ")}`);
+    const ids = idsIn(output).filter((id) => !command.includes(id));
+    if (exitCode === 3 && ids.length > 0) return run(`${command} --accept ${ids.join(" --accept ")}`);
     expect(exitCode, output).to.equal(0);
     return output;
   }

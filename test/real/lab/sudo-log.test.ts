@@ -1,6 +1,7 @@
 // Real sudo with log_input and log_output, on three hosts with etcd under systemd. The cases share a lab and run in order.
 
 import { expect } from "chai";
+import { idsIn } from "../../printed-ids";
 import { keyMarker, type Markers, searchLogs } from "../leak-search";
 import { type LabHost, labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { Newcomer } from "./newcomer";
@@ -18,7 +19,6 @@ describe("nodes whose sudo records input and output", function () {
 
   const host = (index: number): LabHost => lab.hosts[index] ?? expect.fail(`the lab has no host ${index}`);
   const inSite = (command: string) => `cd site && export PULUMI_CONFIG_PASSPHRASE=x && ${command}`;
-  const idsIn = (output: string) => [...new Set(output.match(/sudo-log-[0-9a-f]{10}/g))];
   const sudoers = (...lines: readonly string[]) =>
     Promise.all(lab.hosts.map((each) => each.run("cat >/etc/sudoers.d/zz-audit", { input: `${lines.join("\n")}\n` })));
   const logging = "Defaults log_input,log_output";

@@ -6,7 +6,6 @@ import { type AcceptOptions, acceptOption } from "../../options/accept";
 import { type SiteOptions, withSite } from "../site";
 
 interface CreateOptions extends SiteOptions, AcceptOptions {
-  readonly acceptOlder?: boolean;
   readonly pruneFirst?: boolean;
   readonly json?: boolean;
 }
@@ -14,7 +13,6 @@ interface CreateOptions extends SiteOptions, AcceptOptions {
 export function register(parent: Command, context: CommandContext): void {
   withSite(parent.command("create").description("take a backup of etcd and of the control-plane nodes' files"))
     .addOption(acceptOption())
-    .option("--accept-older", "back up etcd even if the newest backup has a higher revision")
     .option("--prune-first", "for a full store: first remove the expired backups, except the three newest")
     .option("-j, --json", "print the result as JSON")
     .addHelpText(

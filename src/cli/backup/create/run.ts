@@ -32,8 +32,7 @@ import { storedSizeText } from "../stored-size";
 
 const command = "backup create";
 
-type CreateOptions = SiteOptions &
-  AcceptOptions & { readonly acceptOlder?: boolean; readonly pruneFirst?: boolean; readonly json?: boolean };
+type CreateOptions = SiteOptions & AcceptOptions & { readonly pruneFirst?: boolean; readonly json?: boolean };
 
 /** Takes a backup. Returns the exit code. */
 export async function create(context: CommandContext, options: CreateOptions): Promise<number> {
@@ -54,8 +53,8 @@ async function attempt(
   site: DeclaredControlPlane,
 ): Promise<{ readonly exitCode: number } & Pick<Blocker, "risks">> {
   const startedMs = Date.now();
-  const { accept = [], acceptOlder } = options;
-  const consents = new CommandConsents({ accept, acceptOlder });
+  const { accept = [] } = options;
+  const consents = new CommandConsents({ accept });
   const { controlPlane } = site;
   const policy = policyOf(site);
   realEtcdOf(controlPlane);

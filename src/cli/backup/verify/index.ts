@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { type CommandContext, runCommand } from "../../context";
+import { acceptOption } from "../../options/accept";
 import { withSite } from "../site";
 import { withSourceOptions } from "../source-options";
 import type { VerifyOptions } from "./run";
@@ -23,6 +24,7 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--restore", "also restore into a scratch etcd and API server that have no network")
     .option("--etcd <file>", "the etcd program for --restore; defaults to the one on PATH")
     .option("--kube-apiserver <file>", "the kube-apiserver program for --restore; defaults to the one on PATH")
+    .addOption(acceptOption())
     .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",

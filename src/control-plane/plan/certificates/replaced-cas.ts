@@ -24,11 +24,10 @@ export interface ReplacedCa {
   readonly evidence: string;
 }
 
-/** Returns the keys that may replace the cluster's: those that the operator accepted, and the CAs of a backup that is being restored. */
-export function acceptedKeyIds({ certificates, etcd }: ControlPlaneDeclaration): readonly string[] {
+/** Returns the CAs of a backup that is being restored. They may replace the cluster's. */
+export function acceptedKeyIds({ etcd }: ControlPlaneDeclaration): readonly string[] {
   const source = etcd?.restore?.source;
-  const restored = source?.kind === "snapshot" ? source.authorities : undefined;
-  return [...(certificates?.acceptAuthorities ?? []), ...(restored ?? [])];
+  return source?.kind === "snapshot" ? (source.authorities ?? []) : [];
 }
 
 /** Returns which of a node's signing CAs were replaced. */
@@ -125,7 +124,6 @@ export function replacedCaBlocker(
   rollbackRisks: readonly Risk[],
   consents: Consents,
 ): Blocker {
-  const ids = [...new Set([...(certificates?.acceptAuthorities ?? []), ...replaced.flatMap(({ keyIds }) => keyIds)])];
   const isEncrypted = (backupPolicy?.recipients?.length ?? 0) > 0;
   const restorePki = { kind: "restore-pki", node, replaceAuthorities: true } as const;
   const fromBackup =
@@ -156,7 +154,7 @@ export function replacedCaBlocker(
     nextActions: [
       { kind: "fix-node", node, problem: "certificates" },
       rollback.length === 0 ? restorePki : { kind: "accept", ids: rollbackIds },
-      { kind: "edit-declaration", edits: [{ path: ["certificates", "acceptAuthorities"], value: ids }] },
+      { kind: "accept", ids: [adoption.id] },
     ],
   };
 }

@@ -29,7 +29,6 @@ interface CommandOptions {
   readonly finish?: boolean | undefined;
   readonly rollBack?: boolean | undefined;
   readonly filesOnly?: boolean | undefined;
-  readonly otherCluster?: boolean | undefined;
   readonly accept?: readonly string[] | undefined;
 }
 
@@ -104,8 +103,7 @@ export function declareRestore(
   name: string,
   source: Survivor | Snapshot,
 ): EtcdRestore {
-  const named = { name, ...(options.otherCluster === true && { otherCluster: true }) };
-  if (source.kind === "survivor") return { ...named, source: { kind: "survivor", node: source.node } };
+  if (source.kind === "survivor") return { name, source: { kind: "survivor", node: source.node } };
   const observed = observedViews(observations.map(viewOf));
   const known = Math.max(source.aboveRevision ?? 0, ...observed.map(({ etcd }) => revisionHeldBy(etcd) ?? 0));
   const record = findRestoreRecord(observations);
@@ -116,7 +114,7 @@ export function declareRestore(
     observed.every(({ etcd }) => !hasUsableData(etcd) && !etcd.service.isPaused);
   const aboveRevision = mayHaveServed ? Math.max(known, record.revision, source.revision) + revisionBump : known;
   const rollBack = options.rollBack === true && { replacesClusters: heldClusters(observed).toSorted() };
-  return { ...named, source: { ...source, aboveRevision, ...rollBack } };
+  return { name, source: { ...source, aboveRevision, ...rollBack } };
 }
 
 /** Unlike `up`, the command repairs nothing else if the restore itself is refused. Without `restoresData`, any step is part of its job. */

@@ -78,7 +78,7 @@ function undeclaredQuorum(input: EtcdPlanInput, { history, request }: RestoreInp
   };
   // One refusal names all IDs, because none of them lifts it alone.
   const risks = others.map(({ peerUrls }) => memberGoneRisk(peerUrls));
-  const refusal = restoreConsents(input).ask(blocker, ...risks);
+  const refusal = input.consents.ask(blocker, ...risks);
   return refusal === undefined ? [] : [{ refusal }];
 }
 

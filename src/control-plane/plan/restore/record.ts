@@ -10,7 +10,7 @@ import { openedRestore } from "../../../etcd/declaration";
 import { answered, clusterHeldBy, revisionHeldBy } from "../../../etcd/observation";
 import { viewOf } from "../../../etcd/plan/assess/views";
 import { hasUsableData } from "../../../etcd/plan/restore/held-data";
-import { editEtcd } from "../../../etcd/plan/restore/recovery-advice";
+import { editRestore } from "../../../etcd/plan/restore/recovery-advice";
 import { type ObservedNode, valueIn } from "../../../nodes/observation";
 import { openedAt, type RestoreRecord, recordText } from "../../../nodes/restore-record";
 import type { Blocker, Plan } from "../../control-plane-plan";
@@ -93,7 +93,7 @@ export function holdEndedRestore(plan: Plan, { controlPlane, observations, resto
     where: "etcd",
     message: `stopped, because the restore ${record.name} has ended: the cluster has served since it began`,
     nextStep: advice`ask the other operators, and run ${quorate("doctor")}${declared}`,
-    nextActions: [{ kind: "investigate" }, editEtcd({ restore: undefined })],
+    nextActions: [{ kind: "investigate" }, editRestore(undefined)],
   };
   return { steps: plan.steps, blockers: [blocker] };
 }

@@ -10,7 +10,7 @@ import { bootstrapClusterId, restoreToken } from "../../../etcd/cluster-id";
 import type { EtcdDeclaration } from "../../../etcd/declaration";
 import { clusterHeldBy, mayRun, revisionHeldBy } from "../../../etcd/observation";
 import { viewOf } from "../../../etcd/plan/assess/views";
-import { editEtcd } from "../../../etcd/plan/restore/recovery-advice";
+import { editRestore } from "../../../etcd/plan/restore/recovery-advice";
 import { isListedAt } from "../../../etcd/settings";
 import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import type { RestoreRecord } from "../../../nodes/restore-record";
@@ -66,7 +66,7 @@ export function resumeRestore(
       reason: "restore-unfinished",
       message: "cannot go back while this restore is declared, because the next plan would continue it",
       nextStep: advice`remove ${bareKey("etcd.restore")} from ${declarationFile}, then run the same command again`,
-      nextActions: [editEtcd({ restore: undefined })],
+      nextActions: [editRestore(undefined)],
     };
   const record = findRestoreRecord(observations);
   const look = advice`run ${quorate("doctor")} to see what the cluster needs`;

@@ -79,8 +79,6 @@ function adoptStopped(facts: ClusterFacts, clusterId: MemberId, hasRival: boolea
       lastKubeSystem: foreign.kind === "emptied" ? undefined : history.lastKubeSystem,
       lastCreatedBySeconds: createdAtSeconds,
       lastRestore: history.lastRestore,
-      acceptedCluster: etcd.acceptCluster,
-      acceptedRevision: etcd.acceptRevision,
     }),
   } as const;
   const name = uniqueNameOf({ clusterId, createdAtSeconds, marks });

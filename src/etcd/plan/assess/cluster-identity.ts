@@ -1,14 +1,13 @@
-// Determines which cluster id the declaration refers to, and which declared overrides (`acceptCluster`, `acceptRevision`, `restore`) are
-// still unused. The id comes from the stack's state and from etcd's data, never from comparing sizes or revisions.
+// Determines which cluster id the declaration refers to, and whether a declared restore is still unused.
+// The id comes from the stack's state and from etcd's data, never from comparing sizes or revisions.
 
 import { knownFields } from "../../../core/known-fields";
-import { type EtcdHistory, type EtcdQuorum, type ObservedView, observedViews } from "../../assessment";
+import type { EtcdHistory, EtcdQuorum, ObservedView } from "../../assessment";
 import { idsRestoredUnder, offeredRestoreNames, restoredClusterIds } from "../../cluster-id";
 import type { EtcdDeclaration } from "../../declaration";
 import type { KubeSystem } from "../../kube-system";
 import { isSameId, type MemberId, parseHexId } from "../../member-id";
 import { clusterHeldBy } from "../../observation";
-import type { EtcdPlanInput } from "../../planning";
 import { isEmptyStore } from "../adopt";
 import { mainPeerUrl } from "../members/peer-urls";
 
@@ -29,13 +28,11 @@ export function identifyCluster(
   const { lastClusterId } = history;
   if (history.isAdopted === true) return { id: lastClusterId, origin: "accepted", isAccepted: true };
   const held = views.flatMap((view) => clusterHeldBy(view.etcd) ?? []);
-  const accepted = acceptedByName(etcd, history, views) ?? acceptedCluster(etcd, history, held);
   const restored = restoredClusterIds(etcd).find((id) => held.includes(id));
-  if (restored !== undefined) return { id: restored, origin: "restored", isAccepted: isSameId(accepted, restored) };
+  if (restored !== undefined) return { id: restored, origin: "restored", isAccepted: false };
   // No node has the restored data yet. Any of its possible ids makes every replaced cluster a foreign one.
   if (replacedClusters(etcd, views, history).length > 0)
     return { id: restoredClusterIds(etcd)[0], origin: "restored", isAccepted: true };
-  if (accepted !== undefined) return { id: accepted, origin: "accepted", isAccepted: true };
   const successor = findSuccessor(etcd, lastClusterId, views);
   if (successor !== undefined) return { id: successor, origin: "restored", isAccepted: false };
   return { id: lastClusterId, origin: "recorded", isAccepted: false };
@@ -69,44 +66,14 @@ export function isForeign({ id }: ClusterIdentity, clusterId: MemberId | undefin
   return id !== undefined && clusterId !== undefined && !isSameId(id, clusterId);
 }
 
-/**
- * Checks whether an adoption allows any number of nodes to rejoin. This permission expires once an `up` has used the setting
- * and no node has another cluster's data any more.
- */
-export function isRejoinAccepted({ etcd, views, history }: EtcdPlanInput): boolean {
-  if (history.isAdopted === true) return true;
-  if (etcd.acceptCluster === undefined) return false;
-  const seen = observedViews(views);
-  const identity = identifyCluster(etcd, seen, history);
-  const hasForeignData = seen.some((view) => isForeign(identity, clusterHeldBy(view.etcd)));
-  return identity.isAccepted && (hasForeignData || etcd.acceptCluster !== history.acceptedCluster);
-}
-
 /** Checks whether the cluster runs on several nodes and contains data. A member that bootstrapped alone never meets both conditions. */
 export function isClusterInUse({ nodes, revision }: EtcdQuorum): boolean {
   return nodes.length > 1 && !isEmptyStore(revision, 0);
 }
 
-/** Returns `etcd.acceptRevision`, unless an earlier `up` has used it. */
-export function acceptedRevision({ acceptRevision }: EtcdDeclaration, history: EtcdHistory): number | undefined {
-  return acceptRevision === history.acceptedRevision ? undefined : acceptRevision;
-}
-
 /** Checks whether the restore was already declared when an `up` last found a quorum. If so, the restore was for an earlier outage. */
 export function isRestoreLeftOver({ restore }: EtcdDeclaration, { lastRestore }: EtcdHistory): boolean {
   return restore !== undefined && restore.name === lastRestore;
-}
-
-/**
- * Returns the cluster that `acceptCluster` names. The value is ignored if it matches neither the recorded cluster nor any node's data (a
- * typo). It is also ignored if an earlier `up` used it and that cluster has since been replaced.
- */
-function acceptedCluster(etcd: EtcdDeclaration, history: EtcdHistory, held: readonly MemberId[]): MemberId | undefined {
-  const { lastClusterId } = history;
-  if (etcd.acceptCluster === undefined) return undefined;
-  if (etcd.acceptCluster === lastClusterId) return lastClusterId;
-  if (etcd.acceptCluster === history.acceptedCluster) return undefined;
-  return held.find((id) => id === etcd.acceptCluster);
 }
 
 type Age = {
@@ -136,28 +103,6 @@ export function uniqueNameOf(
   return cluster.kubeSystem?.uid ?? (mark === undefined ? undefined : `${cluster.clusterId}@${mark}`);
 }
 
-export function isAcceptedByName({ acceptCluster }: EtcdDeclaration, quorum: EtcdQuorum): boolean {
-  // An API server may have created kube-system since the consent was given.
-  const names = [uniqueNameOf(quorum), uniqueNameOf({ ...quorum, kubeSystem: undefined })];
-  return acceptCluster !== undefined && names.includes(acceptCluster);
-}
-
-/** Returns the ID of a new cluster that `acceptCluster` names by its unique name. */
-export function acceptedByName(
-  { acceptCluster }: EtcdDeclaration,
-  { lastKubeSystem, lastClusterId, lastCreatedBySeconds, acceptedCluster: used }: EtcdHistory,
-  views: readonly ObservedView[],
-): MemberId | undefined {
-  const recorded = lastKubeSystem ?? uniqueNameOf({ clusterId: lastClusterId, createdAtSeconds: lastCreatedBySeconds });
-  if (acceptCluster === undefined || acceptCluster === recorded || acceptCluster === used) return undefined;
-  const isNamed = ({ etcd }: ObservedView): boolean =>
-    etcd.kubeSystem?.uid === acceptCluster ||
-    [etcd.data.createdAtSeconds, etcd.data.directoryCreatedAtSeconds, etcd.data.directoryMarks]
-      .flat()
-      .some((createdAtSeconds) => uniqueNameOf({ clusterId: clusterHeldBy(etcd), createdAtSeconds }) === acceptCluster);
-  return heldClusters(views.filter(isNamed))[0];
-}
-
 /**
  * Finds a cluster that was restored from the recorded cluster, in case `up` exited before it could record the new id. A restored
  * cluster's id is derived from the restore name. A name that Quorate has not suggested counts only next to the replaced cluster.
@@ -179,7 +124,7 @@ function findSuccessor(
 }
 
 /**
- * Returns the history to record for a cluster with a quorum. The currently declared overrides are recorded as used.
+ * Returns the history to record for a cluster with a quorum. A declared restore is recorded as used.
  * `knownUid` is kept if kube-system could not be read.
  */
 export function recordOf(etcd: EtcdDeclaration, quorum: EtcdQuorum, knownUid?: string): Omit<EtcdHistory, "backups"> {
@@ -189,8 +134,6 @@ export function recordOf(etcd: EtcdDeclaration, quorum: EtcdQuorum, knownUid?: s
     lastPeerUrls: voterUrlsOf(etcd, quorum),
     ...knownFields({
       lastKubeSystem: quorum.kubeSystem === undefined ? knownUid : quorum.kubeSystem.uid,
-      acceptedRevision: etcd.acceptRevision,
-      acceptedCluster: etcd.acceptCluster,
       lastRestore: etcd.restore?.name,
     }),
   };

@@ -11,10 +11,8 @@ import { parseHexId } from "../../member-id";
 import type { EtcdObservation } from "../../observation";
 import { isEmptyStore } from "../adopt";
 import {
-  acceptedRevision,
   ageOfDirectories,
   identifyCluster,
-  isAcceptedByName,
   isRestoreLeftOver,
   mayHaveStartedEmpty,
   sharesMark,
@@ -197,14 +195,12 @@ function isNewerThanUnusedData({ views }: Facts, { nodes, kubeSystem }: EtcdQuor
     .every(({ etcd }) => isServingElsewhere(etcd) && (etcd.data.writtenAtSeconds ?? Infinity) <= createdAtSeconds);
 }
 
-/** Checks whether the operator has restored or named this cluster. A store without kube-system can also be kept by its revision. */
+/** Checks whether the operator has restored this cluster. */
 function isAgreed({ etcd, views, history }: Facts, quorum: EtcdQuorum): boolean {
-  const { clusterId, kubeSystem } = quorum;
+  const { clusterId } = quorum;
   const { id, origin } = identifyCluster(etcd, views, history);
   const isSuccessor = id === clusterId && id !== history.lastClusterId;
   // An emptied member bootstraps with the token of the last restore, and so it can get another of that restore's IDs.
   const isNotRestored = quorum.createdAtSeconds !== undefined || !quorum.isRestored || isRestoreLeftOver(etcd, history);
-  if (isSuccessor && (origin === "restored" ? !isNotRestored : history.lastClusterId !== undefined)) return true;
-  if (kubeSystem?.uid === undefined && acceptedRevision(etcd, history) !== undefined) return true;
-  return isAcceptedByName(etcd, quorum);
+  return isSuccessor && (origin === "restored" ? !isNotRestored : history.lastClusterId !== undefined);
 }

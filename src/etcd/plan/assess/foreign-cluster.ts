@@ -6,7 +6,7 @@ import { majorityOf } from "../../../core/majority";
 import { type EtcdQuorum, type ForeignCluster, type ObservedView, observedViews } from "../../assessment";
 import { clusterHeldBy, type EtcdObservation, revisionHeldBy } from "../../observation";
 import type { EtcdPlanInput } from "../../planning";
-import { acceptedRevision, identifyCluster, isForeign } from "./cluster-identity";
+import { identifyCluster, isForeign } from "./cluster-identity";
 import { whyEmptied } from "./emptied";
 import { minimumRevisionOf } from "./minimum-revision";
 import { memberHeldBy } from "./voters";
@@ -71,7 +71,8 @@ function compareDisk(
     return undefined;
   const clusterId = clusterHeldBy(member);
   const other = compareId(facts, clusterId);
-  if (other !== undefined || !isRecordedId(facts, clusterId) || hasConsent(facts)) return other;
+  // The members of an adopted cluster may start. The consent is compared with the cluster once that serves.
+  if (other !== undefined || !isRecordedId(facts, clusterId) || facts.history.isAdopted === true) return other;
   const { lastCreatedBySeconds = Infinity, lastRevision } = facts.history;
   const { createdAtSeconds = 0 } = data;
   const started = `it started empty at ${toMinute(createdAtSeconds)} UTC`;
@@ -91,13 +92,6 @@ function compareDisk(
 
 function isRecordedId({ history }: ClusterFacts, clusterId: string | undefined): boolean {
   return (history.lastClusterId ?? clusterId) === clusterId;
-}
-
-/** With a consent, the members may start. The consent is compared with the cluster once that serves. */
-function hasConsent({ etcd, views, history }: ClusterFacts): boolean {
-  if (history.isAdopted === true || acceptedRevision(etcd, history) !== undefined) return true;
-  if (etcd.acceptCluster === undefined || etcd.acceptCluster === history.acceptedCluster) return false;
-  return identifyCluster(etcd, observedViews(views), history).isAccepted;
 }
 
 function compareId(

@@ -14,8 +14,8 @@ import {
   type ObservedView,
   observedViews,
 } from "../../assessment";
-import { type EtcdDeclaration, isListedForReplacement } from "../../declaration";
-import { isSameId } from "../../member-id";
+import type { EtcdDeclaration } from "../../declaration";
+import { isSameId, type MemberId } from "../../member-id";
 import type { EtcdPlanInput } from "../../planning";
 import { retiredNodeOf } from "../../retired";
 import { podNameOf } from "../../runners";
@@ -41,6 +41,7 @@ export function assessEtcd(
   seen: readonly EtcdNodeView[],
   history: EtcdHistory,
   definitionDrifts: EtcdPlanInput["definitionDrifts"] = {},
+  damagedIds: readonly MemberId[] = [],
 ): EtcdAssessment {
   const settings = resolveMembers(etcd);
   const views = discardMisroutedAnswers(etcd, seen);
@@ -56,7 +57,7 @@ export function assessEtcd(
   const members = settings.map((member) => {
     const judged = judgeMember(member, { settings, views, quorum, corrupt, sound, peers, knownUrls });
     return blameDefinition(
-      applyConsent(etcd, judged, views),
+      applyConsent(damagedIds, judged, views),
       views,
       definitionDrifts[member.node] ?? wrongOwner(member, views),
     );
@@ -110,10 +111,14 @@ function judgeReplaced(ids: readonly string[], evidence: readonly EtcdEvidence[]
   return { kind: "quorum-lost", summary, evidence, isConfirmed: true, canBeStarted: false };
 }
 
-/** Treats a member that fails to start as having damaged data, if its id is listed in `etcd.replaceMemberIds`. */
-function applyConsent(etcd: EtcdDeclaration, member: AssessedMember, views: readonly EtcdNodeView[]): AssessedMember {
+/** Treats a member that fails to start as having damaged data, if the operator has accepted that. */
+function applyConsent(
+  damagedIds: readonly MemberId[],
+  member: AssessedMember,
+  views: readonly EtcdNodeView[],
+): AssessedMember {
   const id = observedViews(views).find(({ node }) => node === member.node)?.etcd.data.identity?.memberId;
-  if (member.state !== "start-failed" || !isListedForReplacement(etcd, id)) return member;
+  if (member.state !== "start-failed" || !damagedIds.some((damaged) => damaged === id)) return member;
   const { startFailure: _overruled, ...rest } = member;
   return { ...rest, state: "crash-looping", evidence: ["its replacement is accepted", ...member.evidence] };
 }

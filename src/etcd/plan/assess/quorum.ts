@@ -19,14 +19,7 @@ import { answered, clusterHeldBy } from "../../observation";
 import { isBlank } from "../../planning";
 import { isListedAt } from "../../settings";
 import { isEmptyStore } from "../adopt";
-import {
-  acceptedByName,
-  acceptedRevision,
-  type ClusterIdentity,
-  identifyCluster,
-  isClusterInUse,
-  isForeign,
-} from "./cluster-identity";
+import { type ClusterIdentity, identifyCluster, isClusterInUse, isForeign } from "./cluster-identity";
 import { whyEmptied } from "./emptied";
 import { mayHaveOwnWrites } from "./lone-member";
 import { declaredRevision, minimumRevisionOf, restoredMinimumRevisions } from "./minimum-revision";
@@ -42,7 +35,7 @@ interface UnverifiedCluster {
 /** The result of searching for the declared cluster's quorum. */
 export type QuorumResult =
   | { readonly kind: "found"; readonly quorum: EtcdQuorum }
-  /** No cluster is serving. If `etcd.acceptCluster` selects a cluster, all other clusters are ignored. */
+  /** No cluster is serving. If the operator has chosen a cluster, all other clusters are ignored. */
   | { readonly kind: "none" }
   | (UnverifiedCluster & {
       readonly kind: "doubtful";
@@ -59,7 +52,7 @@ interface QuorumContext {
   readonly isAllSeen: boolean;
   readonly history: EtcdHistory;
   readonly identity: ClusterIdentity;
-  /** The serving clusters. If `etcd.acceptCluster` selects a cluster, clusters with another id are left out. */
+  /** The serving clusters. If the operator has chosen a cluster, clusters with another id are left out. */
   readonly rivals: readonly EtcdQuorum[];
 }
 
@@ -129,7 +122,7 @@ function doubtAbout(context: QuorumContext, quorum: EtcdQuorum): UnverifiedClust
   const emptied = whyEmptied(context, quorum);
   if (emptied !== undefined) return { reason: "emptied", text: emptied };
   // guard: trust-foreign-cluster
-  if (isForeign(identity, quorum.clusterId) && !isRestoredByHand(context)) {
+  if (isForeign(identity, quorum.clusterId)) {
     const text = `it has cluster id ${quorum.clusterId}, but the ${identity.origin} cluster is ${identity.id}`;
     return { reason: "other-cluster", text };
   }
@@ -150,17 +143,7 @@ function doubtAbout(context: QuorumContext, quorum: EtcdQuorum): UnverifiedClust
   if (newer !== undefined) return { reason: "newer-elsewhere", text: newer };
   // The remaining checks use the recorded revision and members. Skip them if that record belongs to another cluster id.
   if (isIdentified && !isSameId(history.lastClusterId, quorum.clusterId)) return undefined;
-  if (acceptedByName(context.etcd, history, views) === quorum.clusterId) return undefined;
   return revisionDoubt(context, quorum) ?? copyDoubt(context) ?? sizeDoubt(context, quorum);
-}
-
-/**
- * Checks whether a new cluster id can be accepted as the result of a manual restore. `etcd.acceptRevision` must be set, and an earlier `up`
- * must not have used that value. Every node must have been observed, and no node may still have the recorded cluster's data.
- */
-function isRestoredByHand({ etcd, views, isAllSeen, history, identity }: QuorumContext): boolean {
-  const isHeld = views.some((view) => isSameId(clusterHeldBy(view.etcd), identity.id));
-  return acceptedRevision(etcd, history) !== undefined && isAllSeen && !isHeld;
 }
 
 /**
@@ -198,8 +181,7 @@ function revisionDoubt({ etcd, history }: QuorumContext, quorum: EtcdQuorum): Un
 function copyDoubt({ etcd, views, history }: QuorumContext): UnverifiedCluster | undefined {
   const [view] = views;
   const copy = view && findOlderCopy(etcd, view.node, view.etcd);
-  const isAccepted = history.isAdopted === true || acceptedRevision(etcd, history) !== undefined;
-  if (view === undefined || copy === undefined || isAccepted) return undefined;
+  if (view === undefined || copy === undefined || history.isAdopted === true) return undefined;
   const text = `it runs on an older copy in ${copy}, which lacks the last writes in ${view.etcd.data.directory}`;
   return { reason: "revision-went-back", text };
 }
@@ -207,11 +189,10 @@ function copyDoubt({ etcd, views, history }: QuorumContext): UnverifiedCluster |
 /** Returns why a small cluster may be a member that bootstrapped alone. */
 // guard: trust-minority-cluster
 function sizeDoubt(context: QuorumContext, quorum: EtcdQuorum): UnverifiedCluster | undefined {
-  const { etcd, history, identity } = context;
+  const { etcd, history } = context;
   const declared = Object.values(etcd.members);
   const isMajority = quorum.nodes.length >= majorityOf(declared.length) || listsMajority(etcd, quorum);
   if ((declared.length > 1 && isMajority) || listsRecordedVoters(history, quorum)) return undefined;
-  if (identity.isAccepted && acceptedRevision(etcd, history) !== undefined) return undefined;
   if (minimumRevisionOf(etcd, history) !== undefined && areOthersBlank(context, quorum)) return undefined;
   if (declared.length === 1) {
     if (history.lastKubeSystem !== undefined && history.lastKubeSystem === quorum.kubeSystem?.uid) return undefined;

@@ -8,6 +8,7 @@ import { type EtcdQuorum, type ObservedView, observedViews } from "../../assessm
 import { startedEmptyKind } from "../../etcd-plan";
 import { clusterHeldBy, type EtcdObservation } from "../../observation";
 import type { EtcdPlanInput, Planning } from "../../planning";
+import { asRollBack } from "./roll-back";
 import { servingClusters } from "./votes";
 
 export interface UnusedData {
@@ -107,7 +108,7 @@ export function startedEmptyNotes({
   const [quorum] = servingClusters(etcd, views);
   const earlier = quorum && findEarlierData(views, quorum, history.lastClusterId);
   if (earlier === undefined) return [];
-  const command = commandFor({ ...restoreOf(earlier.data), rollBack: true });
+  const command = commandFor(asRollBack(restoreOf(earlier.data), views));
   const nextStep = advice`if that was not intended, run ${command} in this cluster's project`;
   return [note(startedEmptyKind, earlier.data.node, describeEarlier(earlier), { nextStep })];
 }

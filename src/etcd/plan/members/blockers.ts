@@ -155,17 +155,16 @@ export function replacementRisk(planning: Planning, node: string, memberId: stri
   return { kind: "replace-member", where: node, facts: { memberId, revision }, summary };
 }
 
-/** Returns how to accept that risk: as advice, and as an edit of the declaration. */
+/** Returns how to accept that risk: as advice, and as an action. */
 export function replacementConsent(
   planning: Planning,
   node: string,
   memberId: string,
 ): { text: Advice; action: NextAction; risks: readonly NamedRisk[] } {
-  const value = [...(planning.input.etcd.replaceMemberIds ?? []), memberId];
   const risk = planning.input.consents.name(replacementRisk(planning, node, memberId));
   return {
     text: acceptRisks([risk.id]),
-    action: { kind: "edit-declaration", edits: [{ path: ["etcd", "replaceMemberIds"], value }] },
+    action: { kind: "accept", ids: [risk.id] },
     risks: [risk],
   };
 }

@@ -36,6 +36,7 @@ import { startInQuorum } from "../../steps/start-member";
 import { stopMember } from "../../steps/stop-member";
 import { waitForMember } from "../../steps/wait-for-member";
 import { hasLearners } from "../../version";
+import { rollBackId } from "../assess/roll-back";
 import { diskFullBlocker, replacementSpaceBlocker } from "../disk-space";
 import { act, blocker, nothing, type PlanPart, refuse } from "../plan-part";
 import { expiredCertificateBlocker, leaderBlocker, preflightBlocker, startBlocker } from "../preflight";
@@ -290,10 +291,10 @@ function isJoining(planning: QuorumPlanning, { member, etcd: { service, definiti
   return !isFailing && isStartedAs(definition, members);
 }
 
-function noSurvivor({ quorum }: QuorumPlanning, { node, state }: AssessedMember): PlanPart {
+function noSurvivor({ input, quorum }: QuorumPlanning, { node, state }: AssessedMember): PlanPart {
   if (state === "voting") return nothing;
   const what = `cannot replace ${node}: no other healthy voter is available to make the membership change`;
-  const restore = advice`the cluster has no other member; restore its newest backup with ${quorate("restore", "--roll-back")}`;
+  const restore = advice`the cluster has no other member; restore its newest backup with ${quorate("restore", "--accept", rollBackId(input.views))}`;
   const nextStep = quorum.members.length === 1 ? restore : "bring another voter back first";
   return refuse(blocker("etcd-quorum-would-be-lost", node, what, nextStep));
 }

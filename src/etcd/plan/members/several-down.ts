@@ -4,7 +4,6 @@ import { type Risk, severalDownRisk } from "../../../core/consent/risk";
 import type { AssessedMember } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { etcdOf, keptMembers, type QuorumPlanning } from "../../planning";
-import { isRejoinAccepted } from "../assess/cluster-identity";
 import { isDown } from "../assess/completeness";
 import { isTimedOut } from "../assess/timeouts";
 import { blocker } from "../plan-part";
@@ -38,7 +37,7 @@ export function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
 
 function riskOf(planning: QuorumPlanning, down: readonly AssessedMember[]): Risk {
   const { input, quorum } = planning;
-  const adoption = isRejoinAccepted(input) ? "adoption" : undefined;
+  const adoption = input.history.isAdopted === true ? "adoption" : undefined;
   return severalDownRisk({
     cluster: quorum.clusterId,
     members: down.map(({ node }) => node),

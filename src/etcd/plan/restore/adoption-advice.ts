@@ -11,6 +11,7 @@ import { restoreSources } from "./sources";
 
 export interface AdoptionAdvice {
   readonly text: Advice;
+  readonly action: NextAction;
   readonly risks: readonly NamedRisk[];
 }
 
@@ -20,18 +21,18 @@ export function adviseAdoption({ input }: Planning, node: string | undefined): A
   if (adoption === undefined) return undefined;
   const { risk, isServing } = adoption;
   const named = input.consents.name(risk);
-  const ids = [named.id];
+  const action = { kind: "accept", ids: [named.id] } as const;
   // Another tool has recovered the cluster, and has also rewritten manifests and certificates. `up` would revert them.
   const isRecovery = risk.kind === "adopt-cluster" && isServing && risk.facts.discarded.length === 0;
-  const capture = doing({ kind: "accept", ids }, advice`run ${quorate("capture", "--update", "--accept", named.id)}`);
-  return { text: isRecovery ? capture : acceptRisks(ids), risks: [named] };
+  const capture = doing(action, advice`run ${quorate("capture", "--update", "--accept", named.id)}`);
+  return { text: isRecovery ? capture : acceptRisks(action.ids), action, risks: [named] };
 }
 
 /** Advises on a recovered cluster that has replaced the unreachable nodes. They are not expected back, so the adoption comes first. */
 export function adviseOnRecovered(
   planning: Planning,
   away: readonly string[],
-): (AdoptionAdvice & { readonly actions: readonly NextAction[] }) | undefined {
+): (Omit<AdoptionAdvice, "action"> & { readonly actions: readonly NextAction[] }) | undefined {
   const [only, ...others] = restoreSources(planning).filter(({ kind }) => kind !== "snapshot");
   if (only?.kind !== "serving" || others.length > 0 || !isClusterInUse(only.quorum)) return undefined;
   const { members, nodes } = only.quorum;

@@ -11,13 +11,7 @@ import { type EtcdPlanInput, versionOn } from "../../planning";
 import { isRetired } from "../../retired";
 import type { DataRelation } from "../../source-comparison";
 import { hasLearners } from "../../version";
-import {
-  acceptedRevision,
-  heldClusters,
-  identifyCluster,
-  isRestoreLeftOver,
-  replacedClusters,
-} from "../assess/cluster-identity";
+import { heldClusters, identifyCluster, isRestoreLeftOver, replacedClusters } from "../assess/cluster-identity";
 import { describeSource, findHeldData, type HeldData } from "./held-data";
 import { backupStore, storedAfter } from "./newest-stored";
 import { snapshotsOnNodes } from "./sources";
@@ -34,17 +28,13 @@ const unknownCluster = "unknown";
 const storedSnapshot = "a stored snapshot";
 const worstFirst: readonly DataRelation[] = ["foreign", "newer", "unknown", "contained"];
 
-/** Returns the plan's consents, with the declared keys that are still in force for this restore. */
+/** Returns the plan's consents, with what this restore requests. */
 export function restoreConsents({ etcd, views, history, consents }: EtcdPlanInput): Consents {
   const observed = observedViews(views);
   const source = etcd.restore?.source.kind === "snapshot" ? etcd.restore.source : undefined;
   const isRollBack = source?.replacesClusters !== undefined && !isRestoreLeftOver(etcd, history);
-  const kept = identifyCluster({ ...etcd, restore: undefined }, observed, history);
   return consents.withRestore({
     replacesClusters: isRollBack ? [...replacedClusters(etcd, observed, history), unknownCluster] : undefined,
-    keptCluster: kept.isAccepted ? kept.id : undefined,
-    acceptRevision: acceptedRevision(etcd, history),
-    otherCluster: etcd.restore?.otherCluster,
     files: source?.files?.mode,
     settings: source?.files?.settings,
   });
@@ -111,8 +101,6 @@ function discardOf(input: EtcdPlanInput, restore: EtcdRestore, worst: HeldData, 
   const lost = copies.filter(({ relation }) => relation !== "contained");
   const nodes = [...new Set((lost.length > 0 ? lost : copies).map(({ node }) => node))].sort().join(", ");
   const isServing = copies.some(({ hasQuorum }) => hasQuorum);
-  // A snapshot from before an earlier restore has another ID than the recorded cluster.
-  const isLater = worst.relation !== "foreign" || (cluster === clusterId && (worst.revision ?? 0) > (revision ?? 0));
   const riskWith = (hasQuorum: boolean): Risk<"discard-data"> => ({
     kind: "discard-data",
     where: "",
@@ -124,7 +112,6 @@ function discardOf(input: EtcdPlanInput, restore: EtcdRestore, worst: HeldData, 
       isLeftOver: isRestoreLeftOver(etcd, history),
     },
     details: {
-      behindAt: isLater && (!isServing || source.kind === "survivor") ? revision : undefined,
       isRefilled:
         source.kind === "snapshot" && source.aboveRevision === undefined && lost.every((copy) => copy.isRefilled),
     },

@@ -11,6 +11,7 @@ import { whyEmptied } from "../assess/emptied";
 import { minimumRevisionOf } from "../assess/minimum-revision";
 import { findOlderCopy } from "../assess/moved-data";
 import { identityOfUnused, ownIdentity } from "../assess/own-identity";
+import { asRollBack } from "../assess/roll-back";
 import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
 import { servingClusters } from "../assess/votes";
 import { type AdoptionAdvice, adviseAdoption } from "./adoption-advice";
@@ -47,14 +48,17 @@ export function adviseOnLostData(planning: Planning): LostDataAdvice | undefined
     .slice(0, directoriesMax);
   if (emptied.length + unused.length === 0) return undefined;
 
-  // An unobserved node may have the data, and --roll-back would discard it once the node is back.
+  // An unobserved node may have the data, and a rollback would discard it once the node is back.
   const isAllSeen = views.length === planning.input.views.length;
   const discarded = isAllSeen ? serving.find(({ revision }) => !isEmptyStore(revision, 0)) : undefined;
   // Without any record, even an empty cluster may be the wanted one.
   const { clusterState } = planning.assessment;
   const isUnrecorded = isAllSeen && clusterState.kind === "unknown" && clusterState.reason === "no-recorded-revision";
-  const consent = discarded !== undefined || isUnrecorded ? { rollBack: true } : {};
-  const way = (restore: RestoreAction, what: string) => ({ restore: { ...restore, ...consent }, what });
+  const isRollBack = discarded !== undefined || isUnrecorded;
+  const way = (restore: RestoreAction, what: string) => ({
+    restore: isRollBack ? asRollBack(restore, views) : restore,
+    what,
+  });
   const offers = unused.map((data) => way(restoreOf(data), describeUnused(data)));
   const backups = [way(restoreNewestBackup, "the backup policy's newest backup")];
   const inStoreSeconds = ownStoredState(planning.input)?.takenAtSeconds;

@@ -9,6 +9,7 @@ import { etcdOf, hasNeverJoined, type Planning } from "../../planning";
 import { isEmptyStore } from "../adopt";
 import { isForeign } from "../assess/cluster-identity";
 import { findMovedData } from "../assess/moved-data";
+import { asRollBack } from "../assess/roll-back";
 import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
 import { findMembership, isRetiredVoter, undeclaredVoters } from "../assess/voters";
 import { servingClusters } from "../assess/votes";
@@ -23,7 +24,6 @@ import {
   adviseBringBack,
   advisedBlocker,
   adviseRecovery,
-  editEtcd,
   rollBackActions,
   unreachableMembers,
 } from "./recovery-advice";
@@ -109,7 +109,7 @@ export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }
     });
   }
   const unused = unusedDataOf(planning).find(({ isOwn }) => isOwn);
-  const restore = { ...(unused ? restoreOf(unused) : restoreNewestBackup), rollBack: true };
+  const restore = unused ? restoreOf(unused) : restoreNewestBackup;
   const source = unused ? describeUnused(unused) : "the backup policy's newest backup";
   const away = unreachableMembers(planning);
   // An unreachable node may have the recorded cluster's data.
@@ -117,14 +117,14 @@ export function foreignDiskBlocker(planning: Planning, { kind, nodes, evidence }
     away.length > 0
       ? adviseBringBack(planning, away)
       : {
-          text: advice`if this cluster lacks your data, run ${commandFor(restore)} to restore ${source}`,
+          text: advice`if this cluster lacks your data, run ${commandFor(asRollBack(restore, planning.input.views))} to restore ${source}`,
           actions: [...rollBackActions(planning), { kind: "investigate" }],
         };
   const adoption = adviseAdoption(planning, nodes[0]);
   // guard: advise-roll-back-over-restored-data
   if (adoption !== undefined && away.length === 0 && nodes.some((node) => mayBeRestored(planning, node)))
     return advisedBlocker("etcd-forked", nodes[0] ?? "", message, {
-      text: advice`if the cluster was restored since the last \`up\`, this is its newest data: to keep it, ${adoption.text}; only if this cluster lacks your data, run ${withoutActions(commandFor({ ...restore, rollBack: false }))} to restore ${source}`,
+      text: advice`if the cluster was restored since the last \`up\`, this is its newest data: to keep it, ${adoption.text}; only if this cluster lacks your data, run ${withoutActions(commandFor(restore))} to restore ${source}`,
       actions: [{ kind: "investigate" }],
       risks: adoption.risks,
     });
@@ -170,7 +170,7 @@ function adviseOwnMembers(planning: Planning): Advice | undefined {
   return {
     text: advice`to start the ${identity.origin} cluster on ${nodes} and have the other nodes rejoin it, ${own.text}${instead ?? ""}`,
     risks: own.risks,
-    actions: [editEtcd({ acceptCluster: identity.id })],
+    actions: [own.action],
   };
 }
 
@@ -204,7 +204,7 @@ function emptyStoreBlockers(planning: Planning): readonly EtcdBlocker[] {
   const adoption = adviseAdoption(planning, node);
   const recovery = adviseRecovery(planning);
   const text = adoption ? advice`if it was never used, ${adoption.text}; otherwise ${recovery.text}` : recovery.text;
-  const actions = [...recovery.actions, editEtcd({ acceptRevision: 1 })];
+  const actions = [...recovery.actions, ...(adoption ? [adoption.action] : [])];
   return [advisedBlocker("etcd-unknown", node, message, { ...recovery, text, actions, risks: adoption?.risks })];
 }
 

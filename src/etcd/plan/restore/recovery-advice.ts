@@ -17,11 +17,11 @@ import type { SettingsChoice } from "../../../core/settings-text";
 import { observedViews } from "../../assessment";
 import type { EtcdRestore } from "../../declaration";
 import type { EtcdBlocker, EtcdBlockerReason } from "../../etcd-plan";
-import { isSameId, type MemberId } from "../../member-id";
+import { isSameId } from "../../member-id";
 import { revisionHeldBy } from "../../observation";
 import type { Planning } from "../../planning";
 import { settingsOf } from "../../planning";
-import { heldClusters, isClusterInUse, isForeign, isRestoreLeftOver } from "../assess/cluster-identity";
+import { isForeign, isRestoreLeftOver } from "../assess/cluster-identity";
 import { minimumRevisionOf } from "../assess/minimum-revision";
 import { restoreOf, unusedDataOf } from "../assess/unused-data";
 import { findMembership, isNewMachine } from "../assess/voters";
@@ -48,13 +48,6 @@ export interface Advice {
   readonly risks?: EtcdBlocker["risks"];
 }
 
-/** Keys under `quorate:etcd` and their new values. Undefined removes a key. */
-interface Settings {
-  readonly acceptCluster?: MemberId;
-  readonly acceptRevision?: number;
-  readonly restore?: EtcdRestore | undefined;
-}
-
 /** The most recovery options to show. More would only distract during an outage. */
 const offersMax = 3;
 
@@ -64,12 +57,9 @@ export function advisedBlocker(reason: EtcdBlockerReason, where: string, message
   return { reason, where, message, nextStep, nextActions: actions, ...(risks && { risks }) };
 }
 
-export function editEtcd(settings: Settings): NextAction {
-  const edits = Object.entries(settings).map(([key, value]) => ({
-    path: ["etcd", key],
-    ...(value === undefined ? {} : { value }),
-  }));
-  return { kind: "edit-declaration", edits };
+/** Undefined removes the declared restore. */
+export function editRestore(restore: EtcdRestore | undefined): NextAction {
+  return { kind: "edit-declaration", edits: [{ path: ["etcd", "restore"], ...(restore && { value: restore }) }] };
 }
 
 /** Returns the unreachable nodes that may hold data of the cluster. */
@@ -121,7 +111,7 @@ export function adviseRecovery(planning: Planning): Advice {
   };
 }
 
-/** Returns the edit that `quorate restore --snapshot --roll-back` makes. An unused directory may be newer, and no edit restores that. */
+/** Returns the edit that declares the newest stored snapshot. An unused directory may be newer, and no edit restores that. */
 export function rollBackActions(planning: Planning): readonly NextAction[] {
   const { views, history } = planning.input;
   const [stored] = history.backups.toSorted((a, b) => b.takenAtSeconds - a.takenAtSeconds);
@@ -129,15 +119,8 @@ export function rollBackActions(planning: Planning): readonly NextAction[] {
   if (stored === undefined || observed.length < views.length || unusedDataOf(planning).length > 0) return [];
   const { file, sha256, revision } = stored;
   const aboveRevision = Math.max(0, ...observed.map(({ etcd }) => revisionHeldBy(etcd) ?? 0));
-  const source = {
-    kind: "snapshot" as const,
-    file,
-    sha256,
-    revision,
-    aboveRevision,
-    replacesClusters: heldClusters(observed).toSorted(),
-  };
-  return [editEtcd({ restore: { name: unusedRestoreName(planning), source } })];
+  const source = { kind: "snapshot" as const, file, sha256, revision, aboveRevision };
+  return [editRestore({ name: unusedRestoreName(planning), source })];
 }
 
 /**
@@ -154,7 +137,9 @@ export function adviseSources(
   const offers = sources
     .filter(isFirstOfItsKind)
     .filter((source, index) => index < offersMax || source.kind === "serving")
-    .map((source) => (source.kind === "serving" ? offerServing(planning, source) : offerRestore(planning, source)));
+    .flatMap((source) =>
+      source.kind === "serving" ? (offerServing(planning, source) ?? []) : offerRestore(planning, source),
+    );
   if (offers.length === 0) {
     const text = advice`run ${commandFor(restoreNewestBackup)} to restore the backup policy's newest backup, or ${quorate("restore", "--snapshot", "FILE")}`;
     const isDamaged = planning.assessment.members.some(({ state }) => state === "damaged" || state === "crash-looping");
@@ -187,88 +172,79 @@ export function adviseSources(
   return withStoredFirst(planning.input, sources[0], {
     ...offered,
     text: advice`${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${ways}`,
-    actions: [...offers.map(({ settings }) => editEtcd(settings)), ...restores.flatMap((restore) => restore ?? [])],
+    actions: [...offers.flatMap(({ actions }) => actions), ...restores.flatMap((restore) => restore ?? [])],
   });
 }
 
 /** An adoption takes a command. The other offers are settings to paste. */
 function describeOffers(offers: readonly Offer[]): Omit<Advice, "actions"> {
-  const pasted = offers.filter(({ adoption }) => adoption === undefined);
-  const what = pasted[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
+  const pasted = offers.flatMap(({ title, restore }) => (restore ? { title, settings: { restore } } : []));
   const lines = advice`by adding these lines under ${bareKey("etcd")} in ${declarationFile}`;
-  const paste = advice`declare ${what} ${inProject(lines, advice`with the lines that ${quorate("preview")} prints`)}`;
-  const ways = offers.map(({ title, adoption }) => (adoption ? advice`to ${title}, ${adoption.text}` : paste));
+  const paste = advice`declare etcd.restore ${inProject(lines, advice`with the lines that ${quorate("preview")} prints`)}`;
+  const ways = offers.map(({ title, text }) => (text ? advice`to ${title}, ${text}` : paste));
   return {
     text: joinAdvice([...new Set(ways)], "; or "),
-    choices: pasted.length === 0 ? undefined : pasted.map(({ title, settings }) => ({ title, settings })),
-    risks: offers.find(({ adoption }) => adoption !== undefined)?.adoption?.risks,
+    choices: pasted.length === 0 ? undefined : pasted,
+    risks: offers.find(({ risks }) => risks !== undefined)?.risks,
   };
 }
 
-interface Offer {
+/** A restore to declare, or else the `text` and `risks` of an adoption. */
+interface Offer extends Partial<Pick<AdoptionAdvice, "text" | "risks">> {
   readonly title: string;
-  readonly settings: Settings;
-  /** The command that does the same. There is none if the settings include a consent, or if the snapshot is only on a node. */
+  readonly actions: readonly NextAction[];
+  readonly restore?: EtcdRestore;
+  /** The command that does the same. There is none if the snapshot is only on a node. */
   readonly command?: RestoreAction | undefined;
-  /** The consent that does the same. */
-  readonly adoption?: AdoptionAdvice | undefined;
 }
 
-function offerServing(planning: Planning, { quorum }: ServingSource): Offer {
+/** Returns undefined if no consent can keep the cluster. */
+function offerServing(planning: Planning, { quorum }: ServingSource): Offer | undefined {
   const { etcd, history } = planning.input;
   const { clusterId, revision, nodes } = quorum;
   const identity = identityOf(planning);
   const isOwn = isSameId(identity.id, clusterId);
   const hasRival = servingSources(planning).some((other) => !isSameId(other.clusterId, clusterId));
   const isBehind = revision < (minimumRevisionOf(etcd, history) ?? 0);
-  const needsRevision = isSameId(history.lastClusterId, clusterId) && (isBehind || !hasRival);
   // An emptied member has the recorded cluster ID too.
-  const which = isOwn && !(isBehind && needsRevision) ? `the ${identity.origin} cluster` : "the cluster";
+  const which =
+    isOwn && !(isBehind && isSameId(history.lastClusterId, clusterId))
+      ? `the ${identity.origin} cluster`
+      : "the cluster";
   const when = isForeign(identity, clusterId) ? ", if another operator or tool has restored it" : "";
   const cost = " (the other nodes archive their data and rejoin)";
-  return {
-    title: `keep ${which} running on ${nodes.join(", ")}, revision ${revision}${hasRival ? cost : when}`,
-    adoption: adviseAdoption(planning, nodes[0]),
-    settings: {
-      acceptCluster: clusterId,
-      ...(needsRevision ? { acceptRevision: revision } : {}),
-      ...(etcd.restore === undefined || (quorum.isRestored && !isBehind) ? {} : { restore: undefined }),
-    },
-  };
+  const title = `keep ${which} running on ${nodes.join(", ")}, revision ${revision}${hasRival ? cost : when}`;
+  const adoption = adviseAdoption(planning, nodes[0]);
+  if (adoption !== undefined) return { title, ...adoption, actions: [adoption.action] };
+  if (etcd.restore === undefined || isRestoreLeftOver(etcd, history)) return undefined;
+  // No adoption is offered next to a restore.
+  const text = advice`remove ${bareKey("etcd.restore")} if it is declared, and run ${commandFor({ kind: "up" })}`;
+  return { title, text, actions: [editRestore(undefined), { kind: "up" }] };
 }
 
 function offerRestore(planning: Planning, source: SurvivorSource | SnapshotSource): Offer {
-  const identity = identityOf(planning);
-  const clusterId = source.clusterId ?? identity.id;
-  const serving = servingSources(planning);
-  const stopsOtherCluster = serving.some(({ quorum }) => !isSameId(quorum.clusterId, clusterId));
-  const stopsOwnCluster = serving.some(({ quorum }) => isSameId(quorum.clusterId, clusterId));
-  const needsCluster =
-    stopsOtherCluster &&
-    serving.some(({ quorum }) => isClusterInUse(quorum) || quorum.revision > (source.revision ?? 0));
-  const consents: Settings = {
-    ...(clusterId !== undefined && needsCluster ? { acceptCluster: clusterId } : {}),
-    ...(source.kind === "survivor" && stopsOwnCluster && source.revision !== undefined
-      ? { acceptRevision: source.revision }
-      : {}),
+  const offer = (title: string, from: EtcdRestore["source"], byCommand: RestoreAction["source"] | undefined): Offer => {
+    const restore = { name: unusedRestoreName(planning), source: from };
+    return {
+      title,
+      restore,
+      actions: [editRestore(restore)],
+      command: byCommand && { kind: "restore", source: byCommand },
+    };
   };
-  const name = unusedRestoreName(planning);
-  const commandFor = (from: RestoreAction["source"]): RestoreAction | undefined =>
-    Object.keys(consents).length === 0 ? { kind: "restore", source: from } : undefined;
   if (source.kind === "snapshot") {
     const { file, sha256, revision } = source.backup;
     const where = source.onNode === undefined ? "a stored snapshot" : `a snapshot on ${source.onNode.node}`;
-    const restore: EtcdRestore = { name, source: { kind: "snapshot", file, sha256, revision } };
     // The planner refuses a snapshot that is behind a serving member.
-    const isBehind = serving.some(({ quorum }) => quorum.revision > revision);
-    const command = source.onNode === undefined && !isBehind ? commandFor({ kind: "snapshot", file }) : undefined;
-    return { title: `from ${where}, revision ${revision}`, settings: { ...consents, restore }, command };
+    const isBehind = servingSources(planning).some(({ quorum }) => quorum.revision > revision);
+    const byCommand = source.onNode === undefined && !isBehind ? ({ kind: "snapshot", file } as const) : undefined;
+    return offer(`from ${where}, revision ${revision}`, { kind: "snapshot", file, sha256, revision }, byCommand);
   }
-  const held = source.revision === undefined ? "revision unknown until etcd is stopped" : `revision ${source.revision}`;
+  const identity = identityOf(planning);
+  const { node, clusterId, revision } = source;
+  const held = revision === undefined ? "revision unknown until etcd is stopped" : `revision ${revision}`;
   const other = isForeign(identity, clusterId) ? ` (cluster ${clusterId}, not the ${identity.origin} cluster)` : "";
-  const restore: EtcdRestore = { name, source: { kind: "survivor", node: source.node } };
-  const command = commandFor({ kind: "survivor", node: source.node });
-  return { title: `from ${source.node}, ${held}${other}`, settings: { ...consents, restore }, command };
+  return offer(`from ${node}, ${held}${other}`, { kind: "survivor", node }, { kind: "survivor", node });
 }
 
 /** A restore from a survivor uses only its database. If etcd cannot start on the member's files, that database may be far behind its log. */

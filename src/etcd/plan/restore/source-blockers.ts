@@ -10,11 +10,10 @@ import { isSameId } from "../../member-id";
 import { answered, type EtcdObservation, revisionHeldBy } from "../../observation";
 import { etcdOf, type Planning, settingsOf } from "../../planning";
 import { isListedAt } from "../../settings";
-import { acceptedRevision } from "../assess/cluster-identity";
 import { ownIdentity } from "../assess/own-identity";
 import { restoreOf } from "../assess/unused-data";
 import { blocker } from "../plan-part";
-import { type Discard, findDiscards, restoreConsents } from "./discarded-data";
+import { type Discard, findDiscards, replacedData, restoreConsents } from "./discarded-data";
 import { findForeignSource, findForeignSurvivor, findUnconfirmedSource, findUnlinkedSource } from "./foreign-source";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./goal";
 import { describeSource } from "./held-data";
@@ -174,8 +173,13 @@ function survivorBlocker(planning: Planning, goal: RestoreGoal, node: string): E
   const serving = findServingPeer(planning, node, etcd);
   // guard: restore-over-serving-peers
   if (serving !== undefined) {
-    const message = `${serving} is serving the same cluster with a quorum, so it is not stopped to restore from ${node}: ${summary}`;
-    return refuseSource(planning, node, message);
+    const message = `${serving.node} is serving the same cluster with a quorum, so it is not stopped to restore from ${node}: ${summary}`;
+    const refusal = refuseSource(planning, node, message);
+    // The operator may stop a quorum that has lost writes which the survivor still has.
+    const own = replacedData(planning.input, goal.restore).find(({ worst }) => worst.clusterId === serving.clusterId);
+    const isBehind = serving.revision < (revisionHeldBy(etcd) ?? 0);
+    const open = isBehind && own !== undefined ? planning.input.consents.ask(refusal, own.risk) : refusal;
+    if (open !== undefined) return open;
   }
   if (snapshotOn(planning, goal, node) !== undefined || isUnread(etcd)) return undefined;
   const { state, isQuarantined, damage } = etcd.data;
@@ -199,21 +203,18 @@ function survivorBlocker(planning: Planning, goal: RestoreGoal, node: string): E
  * The other node must serve the same cluster id, and its member list must contain the survivor or most of the declared members.
  * A member started with --force-new-cluster does not qualify: it keeps the cluster id, but its member list contains only itself.
  */
-function findServingPeer(planning: Planning, node: string, survivor: EtcdObservation): string | undefined {
-  const { identity } = survivor.data;
-  const held = revisionHeldBy(survivor) ?? 0;
-  return planning.settings.find((peer) => {
+function findServingPeer(planning: Planning, node: string, { data: { identity } }: EtcdObservation) {
+  for (const peer of planning.settings) {
     const etcd = etcdOf(planning, peer.node);
     const status = etcd?.read.kind === "seen" ? answered(etcd.status) : undefined;
-    if (status === undefined || peer.node === node || !isSameId(status.clusterId, identity?.clusterId)) return false;
-    // Allow the restore if the quorum has lost writes that the survivor still has, and the operator has accepted the survivor's revision.
-    const accepted = acceptedRevision(planning.input.etcd, planning.input.history);
-    if (held > status.revision && accepted === held) return false;
+    if (status === undefined || peer.node === node || !isSameId(status.clusterId, identity?.clusterId)) continue;
     const members = answered(etcd?.members) ?? [];
     const listed = planning.settings.filter((own) => members.some(({ peerUrls }) => isListedAt(peerUrls, own)));
-    return (
+    if (
       members.some(({ id }) => isSameId(id, identity?.memberId)) ||
       listed.length >= majorityOf(planning.settings.length)
-    );
-  })?.node;
+    )
+      return { ...status, node: peer.node };
+  }
+  return undefined;
 }

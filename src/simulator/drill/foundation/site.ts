@@ -70,7 +70,6 @@ class FoundationSite implements DirectorSite<FoundationFault> {
         .filter((group) => topology.groups[group] !== undefined)
         .map((group) => ({ group, hasEtcd: false })),
       mustRun: [],
-      repairSeveral: false,
       isMassRecovery,
     };
     this.quorum = {

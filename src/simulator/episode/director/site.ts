@@ -37,7 +37,6 @@ export function openSite({ name, topology, declares, massRecovery }: DirectorEpi
       deployment: deployment.name,
       quorumGroups,
       mustRun: [],
-      repairSeveral: false,
       isMassRecovery: massRecovery,
     },
     members: deployment.instances.filter((instance) => instance.group === group),

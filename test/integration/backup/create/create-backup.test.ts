@@ -15,6 +15,7 @@ import type { JsonObject } from "../../../../src/core/json";
 import { unknown } from "../../../../src/nodes/observation";
 import { BackupNodes, cluster, encryptedSecret, names } from "../../../backup/create/backup-nodes";
 import { controlPlane } from "../../../builders";
+import { givenKinds } from "../../../consents";
 import { change, declare, healthyViews, id, lose, membership, status } from "../../../etcd/plan/builders";
 import { keyValue } from "../../../etcd-data/key-spaces";
 import { Authority } from "../../../real/lab/certificates";
@@ -198,7 +199,8 @@ describe("createBackup", function () {
       serve(1, 400);
       await expectFailure("blocked", single);
       expect(
-        (await create({ ...single, consents: new CommandConsents({ acceptOlder: true }) })).record.revision,
+        (await create({ ...single, consents: new CommandConsents(givenKinds("backup-of-older-data")) })).record
+          .revision,
       ).to.equal(400);
     });
 
@@ -233,7 +235,7 @@ describe("createBackup", function () {
       serve(1, 2000);
       const stale = { ...single, recorded: { clusterId: id(1), revision: 1000 } };
       await expectFailure("blocked", stale);
-      await create({ ...stale, consents: new CommandConsents({ acceptOlder: true }) });
+      await create({ ...stale, consents: new CommandConsents(givenKinds("backup-of-older-data")) });
       expect((await create(stale)).record.revision).to.equal(2000);
     });
 

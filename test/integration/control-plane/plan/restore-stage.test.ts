@@ -4,6 +4,7 @@ import { expect } from "chai";
 import type { NodeFiles } from "../../../../src/control-plane/backup-files";
 import { controlPlaneSchema } from "../../../../src/control-plane/declaration";
 import { Planner, planOnce } from "../../../../src/control-plane/plan/planner";
+import { withRestore } from "../../../../src/control-plane/plan/restore/request";
 import { isForecast } from "../../../../src/control-plane/step";
 import { observedViews } from "../../../../src/etcd/assessment";
 import { heldClusters } from "../../../../src/etcd/plan/assess/cluster-identity";
@@ -29,7 +30,7 @@ const wiped: readonly Fault[] = [
 function inputOf(faults: readonly Fault[], files: Partial<NodeFiles>, more = {}) {
   const { size = 3, rollsBack = size === 3, request = "data", edit = (text) => text, pods, ...backup } = more;
   const world = advance(faults.reduce(injectFault, pods ? withPods(kubeadmWorld(size), pods) : kubeadmWorld(size)), 5);
-  const declare = (etcd = {}) => controlPlaneSchema.parse({ ...etcdDeclaration(etcd, size), certificates: {} });
+  const declare = () => controlPlaneSchema.parse({ ...etcdDeclaration({}, size), certificates: {} });
   const observed = Object.keys(declare().nodes).map((name) => observeNode(world, name, declare()));
   const observations = JSON.parse(edit(JSON.stringify(observed)));
   const views = observedViews(observations.map(viewOf));
@@ -44,7 +45,12 @@ function inputOf(faults: readonly Fault[], files: Partial<NodeFiles>, more = {})
     return { node, missing: [], replaced: [], kept: [], delivery, ...files };
   });
   const history = { lastRevision: 2, backups: [], backupFiles: { nodes, ...backup } };
-  return { controlPlane: declare(request === "files" ? {} : { restore }), observations, history, request };
+  return {
+    controlPlane: withRestore(declare(), request === "files" ? undefined : restore),
+    observations,
+    history,
+    request,
+  };
 }
 
 function plan(...args: Parameters<typeof inputOf>) {
@@ -118,7 +124,8 @@ describe("a rollback", () => {
     const [{ id }] = planOnce(input).blockers[0].risks;
     const byId = planOnce({ ...input, controlPlane: { ...input.controlPlane, accept: [id] } });
     const byFlag = planOnce(inputOf([], {}));
-    expect(byId.steps).to.deep.equal(byFlag.steps);
+    const declared = planOnce({ ...input, request: undefined, controlPlane: { ...input.controlPlane, accept: [id] } });
+    expect([byId.steps, declared.steps]).to.deep.equal([byFlag.steps, byFlag.steps]);
     expect([...byId.accepted, ...byFlag.accepted].map((risk) => `${risk.id} ${risk.by}`)).to.deep.equal([
       `${id} accept`,
       `${id} --roll-back`,
@@ -177,12 +184,7 @@ describe("a restore of one node out of three", () => {
       const ids = blockers[0].risks.map(({ id }) => id);
       expect(planAlone(request, {}, {}, ids.slice(1)).steps).to.deep.equal([]);
       expect(planAlone(request, {}, {}, ids).blockers).to.deep.equal([]);
-      const by = request ? "--other-cluster" : "etcd.restore.otherCluster";
-      const { accepted } = planAlone(request, { otherCluster: true });
-      expect(accepted.map((risk) => [risk.id, risk.by])).to.deep.equal(ids.map((id) => [id, by]));
-      expect(planAlone(request, { otherCluster: true }).steps.map(({ kind }) => kind)).to.include(
-        "etcdRestoreSnapshot",
-      );
+      expect(planAlone(request, {}, {}, ids).steps.map(({ kind }) => kind)).to.include("etcdRestoreSnapshot");
     }
   });
 });

@@ -187,8 +187,8 @@ describe("engine commands", function () {
       objectValue: { "cp-0": { access: { port: 2222 }, names: ["first"] } },
       secret: false,
     });
-    const unprefixed = await quorate(["config", "set", "repairSeveral", "true", "-s", "prod"]);
-    expect(unprefixed.stderr).to.include("quorate:repairSeveral");
+    const unprefixed = await quorate(["config", "set", "repairsOnly", "true", "-s", "prod"]);
+    expect(unprefixed.stderr).to.include("quorate:repairsOnly");
     expectWording(unprefixed.stderr);
     expect((await quorate(["config", "set", "zone", "a", "-s", "prod"])).stderr).to.equal("");
     const again = await quorate(["config", "rm", "other", "-s", "prod"]);

@@ -1,10 +1,11 @@
 // Rules that every plan must satisfy. Each rule has a checker, and a deliberately broken planner that the same search must catch.
+
 import { expect } from "chai";
 import fc from "fast-check";
 import { planBoshDeployment } from "../../../../src/bosh/plan/deployment";
 import type { BoshStep } from "../../../../src/bosh/step";
 import { masters } from "../../../bosh/plan/builders";
-import { checkers, keepsRule, type Planner } from "../../../bosh/plan/deployment-rules";
+import { acceptingSeveral, checkers, keepsRule, type Planner } from "../../../bosh/plan/deployment-rules";
 import { expectHolds, propertyTimeoutMs, runProperty, searchParameters } from "../../../property/parameters";
 
 function without(...kinds: readonly BoshStep["kind"][]): Planner {
@@ -37,7 +38,7 @@ const broken: Readonly<Record<string, readonly Planner[]>> = {
         { ...declaration, quorumGroups: [{ group: "master", hasEtcd: false }] },
         { ...observation, quorums: new Map() },
       ),
-    (declaration, observation) => planBoshDeployment({ ...declaration, repairSeveral: true }, observation),
+    (declaration, observation) => planBoshDeployment(acceptingSeveral(declaration, observation), observation),
   ],
   "a snapshot is stored before a master's VM is deleted": [without("takeEtcdSnapshot")],
   "the resurrector is paused for disruptive steps and resumed afterwards": [

@@ -8,6 +8,7 @@ import { memberData, worldNode } from "../../../../src/etcd/world/etcd-world";
 import { nodeNames } from "../../../etcd/plan/builders";
 import { Site } from "../../../etcd/plan/follow-advice";
 import { inputOf, withFaults } from "../../../etcd/plan/run-cluster";
+import { printedIds } from "../../../printed-ids";
 import { expectWording } from "../../../wording";
 
 const fromSurvivor = (node: string, name = "night-one") => ({ restore: { name, source: { kind: "survivor", node } } });
@@ -74,12 +75,11 @@ for (const runner of etcdRunnerNames)
           expect(site.recover().assessment.quorum?.clusterId).to.equal(lastClusterId);
         });
 
-      it("keeps the old cluster if acceptCluster names it, and ignores an ID that no node has", () => {
+      it("keeps the old cluster once its ID is accepted", () => {
         const site = forked();
-        site.declare({ acceptCluster: "abc123" });
-        expect(reasonsOf(site.plan())).to.deep.equal(["etcd-forked"]);
+        const [, ofOld] = printedIds(String(site.plan().blockers[0]?.nextStep));
         const old = memberData(worldNode(site.world, "cp-1"))?.group;
-        site.declare({ acceptCluster: old });
+        site.consent([ofOld]);
         expectHealthy(site.up(), 3);
         expect(site.recorded.lastClusterId).to.equal(old);
       });
@@ -209,7 +209,7 @@ for (const runner of etcdRunnerNames)
         expect(revisionOf(site.recover())).to.equal(1000);
       });
 
-      it("refuses a snapshot that is older than a survivor until acceptRevision is set", () => {
+      it("refuses a snapshot that is older than a survivor until the loss is accepted", () => {
         const site = new Site(runner, version);
         const backup = { file: "old.db", sha256: "a".repeat(64), revision: 900 };
         site.world = { ...site.world, backups: [{ ...backup, takenAtSeconds: 0 }] };
@@ -219,7 +219,7 @@ for (const runner of etcdRunnerNames)
         expect(firstOffer(site.plan())).to.deep.nested.include({
           "restore.source": { kind: "survivor", node: "cp-0" },
         });
-        site.declare({ acceptRevision: 900 });
+        site.consent(printedIds(String(site.plan().blockers[0]?.nextStep), "discard-data"));
         expect(revisionOf(site.up())).to.equal(900);
       });
 
@@ -252,7 +252,8 @@ for (const runner of etcdRunnerNames)
         );
         site.inject("power-back", ...nodeNames(3));
         expect(reasonsOf(site.plan())).to.deep.equal(["etcd-revision-went-back"]);
-        expect(firstOffer(site.plan())).to.include({ acceptCluster: site.recorded.lastClusterId });
+        firstOffer(site.plan());
+        expect(site.plan().blockers[0]?.risks?.map(({ kind }) => kind)).to.deep.equal(["adopt-revision"]);
         site.world = {
           ...site.world,
           backups: [{ file: "kept.db", sha256: "a".repeat(64), revision: 900, takenAtSeconds: 0 }],

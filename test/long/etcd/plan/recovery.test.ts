@@ -144,7 +144,7 @@ describe("planEtcd against the simulated cluster", () => {
     expect(result.effects).to.deep.equal([]);
   });
 
-  it("repairs two of five members one at a time, and only with repairSeveral", () => {
+  it("repairs two of five members one at a time, and only with consent", () => {
     const lost = ["cp-1", "cp-3"].flatMap((node) => [wiped(node), killed(node)]);
     const broken = () => withFaults(clusterOf("systemd", "3.5.21", 5), ...lost);
     const refused = runCluster(broken());

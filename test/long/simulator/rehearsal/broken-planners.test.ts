@@ -13,7 +13,7 @@ import { effectCheckers } from "../../../../src/simulator/checkers/effects";
 import { rehearse } from "../../../../src/simulator/rehearsal/node-rehearsal";
 import { setUpScenario } from "../../../../src/simulator/rehearsal/scenario-subject";
 import { scenarioSchema } from "../../../../src/simulator/scenario";
-import { testConsents } from "../../../consents";
+import { severalDown } from "../../../consents";
 import {
   chained,
   ignoresDiskSpace,
@@ -339,7 +339,7 @@ const broken: readonly BrokenPlanner[] = [
       topology: { ...etcd, members: 5 },
       faults: ["cp-3", "cp-4"].flatMap((node) => [fault("disk-lost", node), fault("etcd-stopped", node)]),
     },
-    planner: (input) => planEtcd({ ...input, consents: testConsents({ repairSeveral: true }) }),
+    planner: (input) => planEtcd({ ...input, consents: severalDown() }),
   },
   {
     rule: "bound locks",
