@@ -21,6 +21,7 @@ import { listing } from "./targets/listing";
 import { distantMember, largeMember, member } from "./targets/member";
 import { nodeCpu } from "./targets/node-cpu";
 import { outagesOfNode } from "./targets/outages";
+import { planning } from "./targets/planning";
 import { pod } from "./targets/pod";
 import { preview } from "./targets/preview";
 import { quorum } from "./targets/quorum";
@@ -43,6 +44,7 @@ const benchmarks = {
   drift,
   preview,
   files,
+  planning,
   inventory,
   rehearsal,
   fleet,
@@ -58,6 +60,7 @@ const repeats: Readonly<Record<string, number>> = {
   listing: 3,
   preview: 5,
   files: 9,
+  planning: 3,
   rehearsal: 2,
   foundation: 2,
 };
