@@ -1,6 +1,7 @@
 // Lists the manifests and files that are on a node and differ from the declaration. A lost manifest or file is simply a fault.
 
 import { isJsonList, isJsonObject, type JsonValue } from "../../../core/json";
+import { memoized } from "../../../core/memoized";
 import { childPath, type PropertyChange } from "../../../core/property-diff";
 import { type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { diffFile } from "../../../nodes/files/formats";
@@ -60,6 +61,10 @@ export function listDifferences(at: FileNode): readonly Difference[] {
   });
 }
 
+const withNewMode = memoized(
+  ({ drifts }: FileNode) => new Set(drifts.flatMap((drift) => (drift.kind === "file-attributes" ? drift.path : []))),
+);
+
 function ofFile(at: FileNode, drift: FileDrift): readonly Difference[] {
   const { path, readers } = drift;
   const { text, changedAtSeconds } = observedFile(at.node, path) ?? {};
@@ -69,8 +74,7 @@ function ofFile(at: FileNode, drift: FileDrift): readonly Difference[] {
   if ((kind !== "configuration" && kind !== "shared") || drift.kind === "file-pending" || wasTakenBack(at, path))
     return [];
   // A change of mode also moves the time of the last change.
-  const hasNewMode = at.drifts.some((other) => other.kind === "file-attributes" && other.path === path);
-  const isUntried = (drift.notLoadedBy?.length ?? 0) > 0 && !hasNewMode;
+  const isUntried = (drift.notLoadedBy?.length ?? 0) > 0 && !withNewMode(at).has(path);
   const content = drift.kind === "file-stray" && text !== undefined ? diffFile(path, text, "") : drift;
   return [
     { ...common, part: "content", isUntried, changes: "changes" in content ? content.changes.flatMap(leavesOf) : [] },

@@ -271,6 +271,9 @@ function attributesOf(at: FileNode, path: string) {
   const { owner, mode, label } = (entry?.kind === "shared" ? undefined : entry) ?? {};
   const live = observedFile(at.node, path);
   if (live?.state === "present") return knownFields({ owner, mode, label: findWantedType(live, label) });
-  const hasLabels = valueIn(at.node.files)?.files.some((file) => file.label !== undefined);
-  return knownFields({ owner, mode, label: hasLabels && label !== policyLabel ? label : undefined });
+  return knownFields({ owner, mode, label: hasLabels(at.node) && label !== policyLabel ? label : undefined });
 }
+
+const hasLabels = memoized((node: FileNode["node"]) =>
+  valueIn(node.files)?.files.some(({ label }) => label !== undefined),
+);

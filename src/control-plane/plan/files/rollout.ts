@@ -161,6 +161,7 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
   const refused: FileChange[] = [];
   const keptPods: string[] = [];
   const untested: Blocker[] = [];
+  const untried = new Map(trials.held.filter(({ node }) => node === name).map((held) => [held.path, held]));
   const harm = refuseMemberSettings(at, wanted, facts);
   for (const change of isUnknown ? [] : wanted) {
     const rejection = isAsked ? refuseRejected(at, change, nodes, consents) : undefined;
@@ -173,7 +174,7 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
       refuseMemberEntry(at, change.path, facts) ??
       refuseIgnored(at, change, ignored);
     if (refusal !== undefined) blockers.push(refusal);
-    const held = trials.held.find(({ node, path }) => node === name && path === change.path);
+    const held = untried.get(change.path);
     if (refusal === undefined && held !== undefined) {
       untested.push(held.blocker);
       if (held.mayBeDamaged) refused.push(change);

@@ -4,6 +4,7 @@
 import { basename } from "node:path/posix";
 import type { Disturbance } from "../../../core/disturbance";
 import type { Standing } from "../../../core/gate";
+import { memoized } from "../../../core/memoized";
 import { isEtcdStep } from "../../../etcd/steps";
 import { manifestFileName } from "../../../nodes/declaration";
 import { isEtcdPod } from "../../../nodes/etcd/pod";
@@ -63,10 +64,14 @@ function ofMember({ kind, where, subject }: Disturbance, plan: Plan, facts: Scop
   };
 }
 
+// A plan may have a step for each of thousands of files.
+const driftsByNode = memoized((drifts: readonly Drift[]) => Map.groupBy(drifts, ({ node }) => node));
+const filesOf = memoized((drifts: readonly Drift[]) => new Set(drifts.filter(isFileDrift).map(({ path }) => path)));
+
 function ofNode({ kind, where, subject }: Disturbance, step: Step, plan: Plan, facts: ScopeFacts): State {
   const at = nodeAt(where, facts);
   if (at === undefined) return { state: "unknown", reason: undefined, incarnation: "" };
-  const drifts = plan.drifts.filter(({ node }) => node === where);
+  const drifts = driftsByNode(plan.drifts).get(where) ?? [];
   const has = (wanted: Drift["kind"]): boolean => drifts.some((drift) => drift.kind === wanted);
   // A renewal restarts the readers of its certificates, and a take-back ends a change that has failed.
   const isRepair =
@@ -79,7 +84,8 @@ function ofNode({ kind, where, subject }: Disturbance, step: Step, plan: Plan, f
   }
   const name = kind === "data" && "pod" in step ? step.pod : subject;
   const isKubeletState = step.kind === "archiveFile" && step.wakes !== undefined && !isWorking(at, "kubelet");
-  const isCalledFor = isRepair || isKubeletState || drifts.some((drift) => isAbout(drift, name));
+  const isCalledFor =
+    isRepair || isKubeletState || filesOf(drifts).has(name) || drifts.some((drift) => isAbout(drift, name));
   const changedAt = observedFile(at.node, subject)?.changedAtSeconds ?? incarnationOf(where, "kubelet", facts);
   return { state: "unknown", reason: isCalledFor ? "difference" : undefined, incarnation: String(changedAt) };
 }
