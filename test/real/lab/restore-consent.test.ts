@@ -82,9 +82,8 @@ describe("a restore that would discard data", function () {
     await host(0).run("systemctl stop etcd");
     const stopped = await user.expect(3, restoreFile());
     for (const output of [running, stopped]) expect(output).to.match(/has\s+another\s+history/);
-    // Only a running member shows its raft index, so a stop by hand changes the ID.
-    expect(idsIn(running).join()).to.match(/^discard-data-\w+$/);
-    expect(idsIn(stopped).map(kindOfId).sort()).to.deep.equal(["discard-data", "foreign-source"]);
+    for (const output of [running, stopped])
+      expect(idsIn(output).map(kindOfId).sort()).to.deep.equal(["discard-data", "foreign-source"]);
   });
 
   it("asks only about the machine that is gone if the snapshot has the survivor's writes", async () => {
