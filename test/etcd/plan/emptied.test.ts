@@ -249,6 +249,25 @@ describe("a unit that runs etcd in an undeclared directory", () => {
     expect(`${blockers[0].nextStep}`).to.match(/^set etcd's data directory on cp-0 back to \/var\/lib\/etcd/);
   });
 
+  it("gets one command that leads a static pod back, and also ends the API server with its cache of the copy", () => {
+    const { running } = runsAs("cp-0")(voterEtcd(alone, "cp-0")).settings;
+    const disk = data({ writtenAtSeconds: nowSeconds - 90, divergedPaths: ["/new/member"] });
+    const changes = [
+      original,
+      fields({ settings: { running, configured: running } }),
+      service({ hasProcess: false }),
+      disk,
+    ];
+    const adviceWith = (path: string) => {
+      const pod = { metadata: { name: "etcd" }, spec: { volumes: [{ hostPath: { path } }] } };
+      return `${plan(changes, {}, { pods: { "cp-0": pod } }).blockers[0].nextStep}`;
+    };
+    expect(adviceWith("/var/lib/etcd")).to.contain(
+      `sed -i -E 's#path: "?/new/?"?$#path: /var/lib/etcd#' /m/etcd.yaml && pkill -KILL -x 'etcd|kube-(apiserver|`,
+    );
+    expect(adviceWith("/var/lib")).to.contain("then Kubernetes' components").and.not.to.contain("sed -i");
+  });
+
   it("is judged by the disks while it is stopped, and a directory that was not searched counts as newer", () => {
     const settings = { configured: { name: "cp-0", dataDirectory: "/new" } };
     const movedWith = (found: object, known: object = { settings }) => {

@@ -46,7 +46,7 @@ export function findDataSwitch(
       where,
       message: `node ${where}: not writing etcd's manifest: it would switch etcd from ${from} to ${to}, and hide any newer data in ${from}`,
       nextStep: isOlderCopy
-        ? advice`${from} lacks the last writes in ${to}, so set ${to} as the hostPath in etcd's manifest on ${where}; only to give those writes up, ${keep}`
+        ? advice`${from} lacks the last writes in ${to}, so set ${to} as the hostPath in etcd's manifest on ${where}, and then restart Kubernetes' components; only to give those writes up, ${keep}`
         : advice`to keep ${from}, ${keep}`,
     },
     risk: {

@@ -2,7 +2,11 @@
 
 import { dirname } from "node:path/posix";
 import { type Advice, advice, commandFor, joinAdvice, quorate } from "../../../core/advice";
+import { objectsAt, textAt } from "../../../core/json";
 import { type RestoreAction, restoreNewestBackup } from "../../../core/next-action";
+import { quoteWord } from "../../../core/quote";
+import { manifestFileName } from "../../../nodes/declaration";
+import { podName } from "../../../nodes/pod";
 import { type EtcdQuorum, observedViews } from "../../assessment";
 import { ownershipOf } from "../../identity";
 import { hasNeverJoined, type Planning } from "../../planning";
@@ -12,7 +16,7 @@ import { minimumRevisionOf } from "../assess/minimum-revision";
 import { findOlderCopy } from "../assess/moved-data";
 import { identityOfUnused, ownIdentity } from "../assess/own-identity";
 import { asRollBack } from "../assess/roll-back";
-import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
+import { describeUnused, restoreOf, type UnusedData, unusedDataOf } from "../assess/unused-data";
 import { servingClusters } from "../assess/votes";
 import { type AdoptionAdvice, adviseAdoption } from "./adoption-advice";
 import { ownStoredState } from "./newest-stored";
@@ -81,8 +85,25 @@ export function adviseOnLostData(planning: Planning): LostDataAdvice | undefined
   const restores = ways.map(({ restore }) => restore);
   // No restore starts a member whose settings name another directory than the declared one.
   const left = unused.find(({ isDeclared }) => isDeclared);
-  const back =
-    left &&
-    advice`set etcd's data directory on ${left.node} back to ${dirname(left.path)}, restart etcd and run ${quorate("up")}; if data is still missing, `;
+  const back = left && advice`${adviseWayBack(planning, left)}; if data is still missing, `;
   return { text: advice`${back ?? ""}${text}${keep ?? ""}`, risks: adoption?.risks, restores, discarded };
+}
+
+/**
+ * Returns how to start etcd on its declared directory again. An API server that keeps running goes on to answer lists from its cache
+ * of the other data. On a single node whose Pod mounts the directory itself, one command does it all.
+ */
+function adviseWayBack({ input }: Planning, { node, path }: UnusedData): Advice {
+  const declared = dirname(path);
+  const goal = `set etcd's data directory on ${node} back to ${declared}, and restart etcd and then Kubernetes' components, which have cached the other data`;
+  const pod = input.pods[node] ?? {};
+  const used = observedViews(input.views).find((view) => view.node === node)?.etcd.settings?.configured?.dataDirectory;
+  const isMounted = objectsAt(pod, "spec", "volumes").some((volume) => textAt(volume, "hostPath", "path") === declared);
+  if (input.views.length > 1 || !isMounted || used === undefined || !/^[\w./-]+$/.test(used + declared))
+    return advice`${goal}; then run ${quorate("up")}`;
+  const edit = `s#path: "?${used.replaceAll(".", "[.]")}/?"?$#path: ${declared}#`;
+  const manifest = `${input.manifestDirectory}/${manifestFileName(podName(pod))}`;
+  const kill = "pkill -KILL -x 'etcd|kube-(apiserver|controller|scheduler)'";
+  const command = `systemctl stop kubelet && sed -i -E ${quoteWord(edit)} ${quoteWord(manifest)} && ${kill}; systemctl start kubelet`;
+  return advice`${goal}: run \`${command}\` on that node, then ${quorate("up")}`;
 }
