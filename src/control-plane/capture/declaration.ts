@@ -45,6 +45,7 @@ import { type FilesUpdate, updateFiles } from "./files";
 import { findNodeProblem } from "./health";
 import { whyEndpointIsUnchecked } from "./hosts";
 import type { FileOrigin } from "./node-files";
+import { whyUnread, withoutLockedNodes } from "./unread-nodes";
 
 /** A manifest that replaces the declared one. */
 export interface AdoptedPod {
@@ -80,17 +81,18 @@ type Reason = Pick<KeptDeclaration, "kind" | "reason">;
 /** Returns the declaration with the live changes applied. Each node is checked separately, so a partial upgrade is preserved. */
 export function updateDeclaration(
   declared: ControlPlaneDeclaration,
-  observations: readonly NodeObservation[],
+  all: readonly NodeObservation[],
   history: CaptureHistory = noHistory,
   origin?: FileOrigin,
 ): DeclarationUpdate {
+  const observations = withoutLockedNodes(all);
   const adopted: AdoptedPod[] = [];
   const kept: KeptDeclaration[] = [];
   const etcdPod = declared.etcd && podNameOf(declared.etcd.runner);
   for (const [node, declaration] of Object.entries(declared.nodes).sort(([a], [b]) => (a < b ? -1 : 1))) {
     const observed = observedNode(observations, node);
     if (observed === undefined || observed.manifests.kind === "unknown") {
-      kept.push({ node, kind: "unobserved", reason: whyUnobserved(observations, node) });
+      kept.push({ node, ...whyUnread(all, node) });
       continue;
     }
     for (const [pod, wanted] of declaredPods(declaration)) {
@@ -215,13 +217,6 @@ function removalObjection(
   const nodes = { ...declared.nodes, ...(own && { [node.node]: { ...own, staticPods: others } }) };
   const problem = findNodeProblem({ ...declared, nodes }, node, findMemberProblem, { kind: "shared", entries: {} });
   return problem === undefined ? undefined : lost(problem);
-}
-
-function whyUnobserved(observations: readonly NodeObservation[], name: string): string {
-  const observation = observations.find(({ node }) => node === name);
-  if (observation === undefined) return "the node was not observed";
-  if (observation.kind === "unreachable") return `the node is unreachable: ${observation.message}`;
-  return `its manifests could not be read: ${observation.manifests.kind === "unknown" ? observation.manifests.reason : ""}`;
 }
 
 /** Returns why a live manifest is not proven to work, or undefined if it is. */

@@ -67,6 +67,13 @@ export function goesBack(entry: Entry | undefined, declared: string, settings: s
   return areFormer(entry, [declared]) || areFormer(entry, changesBetween(entry.settings, settings));
 }
 
+/** Checks whether the live Pod has each value that the declaration has added since the entry, and none that it has removed. */
+export function hasEditedValues(entry: Entry, live: JsonObject, declared: JsonObject): boolean {
+  const differing = changesBetween(podSettings(live), podSettings(declared));
+  const edits = changesBetween(entry.settings, podSettings(declared));
+  return edits.length > 0 && !edits.some((digest) => differing.includes(digest));
+}
+
 export function isFormerFile(entry: Entry | undefined, file: FileDeclaration): boolean {
   return entry?.former !== undefined && goesBack(entry, entryDigest(file), fileSettings(file));
 }

@@ -318,6 +318,38 @@ describe("an upgrade that was never captured", function () {
     expectMerged(site);
   });
 
+  it("is not captured from a node on which kubeadm runs, or may run [guard: adopt-from-locked-node]", async () => {
+    const site = await Site.adopted(3);
+    site.onEach(upgraded);
+    const lock = { holder: "process 7", host: node, since: "", step: "kubeadm upgrade" };
+    const [first, second, third] = site.nodes.map((name) => observeNode(site.world, name, site.controlPlane));
+    const observations = [
+      { ...first, host: seen({ ...first.host.value, lock }) },
+      { ...second, host: unknown("it timed out") },
+      third,
+    ];
+    const { adopted, kept } = updateDeclaration(site.controlPlane, observations, { ...site.recorded, backups: [] });
+    expect(new Set(adopted.map((own) => own.node))).to.have.keys("cp-2");
+    const keptNodes = kept.filter(({ pod }) => pod === undefined).map((own) => `${own.node} ${own.kind}`);
+    expect(keptNodes).to.deep.equal(["cp-0 unproven", "cp-1 unobserved"]);
+  });
+
+  it("is captured in full after a capture of its version alone, unless the project has an unapplied edit", async () => {
+    const site = await siteWithOwnSettings(1);
+    site.updateDeclaration();
+    await site.up();
+    site.world = advance(site.world, 400);
+    const observations = [observeNode(site.world, node, site.controlPlane)];
+    const history = { ...site.recorded, backups: [], lastDeclared: site.controlPlane.nodes };
+    const withEdit = mapPods(site.controlPlane, (pod) => JSON.parse(JSON.stringify(pod).replace("ttl=2h", "ttl=3h")));
+    expect(updateDeclaration(withEdit, observations, history).kept.map(({ kind }) => kind)).to.deep.equal(["conflict"]);
+    const { declaration, kept } = updateDeclaration(site.controlPlane, observations, history);
+    expect(kept).to.deep.equal([]);
+    site.controlPlane = declaration;
+    await site.settles();
+    expectMerged(site);
+  });
+
   it("takes a declared flag back out if the new version has dropped it", async () => {
     const site = await Site.adopted(3);
     declare(site, add("--retired=true"));
