@@ -8,11 +8,12 @@ import { type JsonObject, objectAt, textAt } from "../../../core/json";
 import type { PropertyChange } from "../../../core/property-diff";
 import { hostOfUrl } from "../../../core/url";
 import { identityFlags } from "../../../etcd/disagreements";
+import { podSettings } from "../../../etcd/pod-launch";
 import { isMembershipChange } from "../../../nodes/files/formats";
 import { observedUnit } from "../../../nodes/files/readers";
 import { containersOf, valueIn } from "../../../nodes/observation";
 import { typoEditsMax } from "../../../nodes/plan/pod-diff";
-import { controlPlaneComponents } from "../../../nodes/pod";
+import { containerFlag, controlPlaneComponents } from "../../../nodes/pod";
 import { moveOf } from "../certificates/names";
 import { mainContainer, manifestPod } from "../changes/live-pod";
 import { declaredAt, readersAt } from "../files/changes";
@@ -36,8 +37,18 @@ export function isFatal(change: PropertyChange, { at, part, subject, readers }: 
   const member = memberOf(at) ?? "etcd";
   if (!readers.includes(member)) return false;
   const name = settingName(change).replace(/^--/, "");
+  if (part === "manifest" && remountsData(change, at, subject)) return false;
   const isOfData = /^(data|wal)-dir$/.test(name) || (/\.volume/.test(name) && change.desired !== undefined);
   return isOfData || (identityFlags.some((flag) => flag === name) && !isWorking(at, member));
+}
+
+/** kubeadm mounts the data at the host's own path. etcd has the same files wherever its container sees them. */
+function remountsData({ flag, path, desired }: PropertyChange, { node, declared }: FileNode, pod: string): boolean {
+  const [live = {}, wanted = {}] = [manifestPod(node, pod), declared.staticPods[pod]];
+  const isOfMount = path.endsWith(".mountPath") && desired === containerFlag(wanted, "--data-dir");
+  const directory = podSettings(live).effective.dataDirectory;
+  const isSame = directory !== undefined && directory === podSettings(wanted).effective.dataDirectory;
+  return (flag === "--data-dir" || isOfMount) && isSame;
 }
 
 /** The images of the control plane have one server each, so "etcdddd" is wrong even if a stopped kubelet has not tried it. */

@@ -366,6 +366,22 @@ describe("an upgrade that was never captured", function () {
     expect(writesOf((await site.up()).applied)).to.deep.equal([]);
   });
 
+  it("does not restart etcd for another path inside its container", async () => {
+    const site = await Site.adopted(1);
+    const container = ["spec", "containers", 0];
+    const [{ volumeMounts }] = site.world.nodes[node].manifests["etcd.yaml"].content.pod.spec.containers;
+    const mount = volumeMounts.findIndex(({ mountPath }) => mountPath === "/var/lib/etcd");
+    const path = [...container, "volumeMounts", mount, "mountPath"];
+    site.inject(edited(node, "etcd", "--data-dir=/var/lib/etcd", "--data-dir=/data"), {
+      kind: "manifest-set",
+      node,
+      fileName: "etcd.yaml",
+      path,
+      value: "/data",
+    });
+    await expectAsks(site, "revert-needs-consent");
+  });
+
   it("is left alone while its image is on the way [guard: revert-upgrade-in-progress]", async () => {
     const site = await Site.adopted(3);
     site.inject(edited(node, apiServer, oldTags.kubernetes, newTags.kubernetes));
