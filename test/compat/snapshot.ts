@@ -22,6 +22,9 @@ const conflicts: readonly RegExp[] = [
   /^code duplicate-host$/,
 ];
 
+export const removedConsents =
+  /\b(allowRollback|repairSeveral|otherCluster|replacesClusters|replaceMemberIds|accept(Authorities|Cluster|Revision)|etcdAccepted\w+|RollbackArgs)\b|--(accept-older|other-cluster|unsealed)\b/;
+
 /** What was removed on purpose. `step` is the text that gives the upgrade step, in both CHANGELOG.md and docs/upgrading.md. */
 export const removals: readonly { readonly facts: RegExp; readonly step: string }[] = [
   {
@@ -30,11 +33,7 @@ export const removals: readonly { readonly facts: RegExp; readonly step: string 
     step: "#replace-a-backup-stack",
   },
   { facts: /^command restore-pki\b/, step: "#replace-restore-pki" },
-  {
-    facts:
-      /\b(allowRollback|repairSeveral|otherCluster|replacesClusters|replaceMemberIds|accept(Authorities|Cluster|Revision)|etcdAccepted\w+|RollbackArgs)\b|--(accept-older|other-cluster|unsealed)\b/,
-    step: "#replace-the-older-consents",
-  },
+  { facts: removedConsents, step: "#replace-the-older-consents" },
   { facts: /^observation \.host\.value\.move\.isFormerAnswering\b/, step: "isFormerAnswering" },
 ];
 

@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { releases, releasesDirectory, repository } from "../../compat/site";
+import { removedConsents } from "../../compat/snapshot";
 import { moduleOf, readStatements } from "../../compat/typed-program";
 import { compileErrorsOf, plainStrict } from "../../compile";
 import { expectWording } from "../../wording";
@@ -14,6 +15,7 @@ const edits = /```ts\n(.*?)```/s.exec(section)?.[1] ?? "";
 
 /** The types that were removed on purpose. Their upgrade steps are checked with `removals` in compat/snapshot.ts. */
 const removedTypes = /\bq\.(ControlPlaneBackup|BackupNode|NewestBackup)/;
+const isRemoved = (line: string) => removedTypes.test(line) || removedConsents.test(line);
 
 describe("a strict program of a release", () => {
   let errors: ReturnType<typeof compileErrorsOf>;
@@ -21,7 +23,7 @@ describe("a strict program of a release", () => {
     this.timeout(300_000);
     const programs = releases.map((release) => {
       const statements = readStatements(path.join(releasesDirectory, release, "types.txt")).filter(
-        (line) => !removedTypes.test(line),
+        (line) => !isRemoved(line),
       );
       return [`src/${release}.ts`, moduleOf(statements)] as const;
     });
