@@ -29,12 +29,12 @@ export class AdoptedLifelikeLab {
   cluster!: AdoptedCluster;
   witness!: Witness;
 
-  constructor(nodes: 1 | 3, resumption?: Resumption) {
+  constructor(nodes: 1 | 3, resumption?: Pick<Resumption, "release"> & Partial<Resumption>) {
     const site = this;
     let hasFailed = false;
     before(async function () {
       this.timeout(openTimeoutMs);
-      const saved = resumption?.restore();
+      const saved = resumption?.restore?.();
       const from = saved === undefined ? undefined : { ...saved, afterBoot: resumption.afterBoot };
       site.lab = labOrSkip(this, await openKubeadmLab({ nodes, lifelike: true, from, release: resumption?.release }));
       site.witness = await Witness.start(site.lab);
