@@ -151,6 +151,8 @@ describe("a source that nothing links to the cluster", () => {
         risks.map(({ kind }) => kind),
       );
     expect(risksWith(twin, restored)).to.deep.equal(["foreign-source"]);
+    const withoutUid = { ...restored, generations: undefined };
+    expect(risksWith({ ...twin, kubeSystem: { uid: "u" } }, withoutUid)).to.deep.equal(["foreign-source"]);
     expect(risksWith({ ...twin, replacedBy: [id(77)] }, restored)).to.deep.equal([]);
     expect(risksWith(own, afterRestore)).to.deep.equal([]);
   });

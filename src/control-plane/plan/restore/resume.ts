@@ -126,12 +126,13 @@ export function checkOldData<Found extends { readonly directory: string; readonl
   newest: Found | undefined,
 ): Found | ResumeRefusal {
   // guard: go-back-to-older-data
-  if (newest !== undefined && newest.revision >= revision) return newest;
-  return {
-    reason: "restore-source-behind",
-    message: `cannot go back: the old cluster had reached revision ${revision}, and ${newest === undefined ? "no intact data of it was found" : `${newest.directory} has ${newest.revision}`}`,
-    nextStep: advice`bring back every node, or run ${finishCommand}; to restore older data anyway, name it with --data-dir`,
-  };
+  if (newest === undefined || newest.revision < revision)
+    return {
+      reason: "restore-source-behind",
+      message: `cannot go back: the old cluster had reached revision ${revision}, and ${newest === undefined ? "no intact data of it was found" : `${newest.directory} has ${newest.revision}`}`,
+      nextStep: advice`bring back every node, or run ${finishCommand}; to restore older data anyway, name it with --data-dir`,
+    };
+  return newest;
 }
 
 /** The nodes may have lost the evidence of a repair, together with their data. `stored` is the highest revision of the backups. */

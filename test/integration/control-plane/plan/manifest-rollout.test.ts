@@ -26,6 +26,8 @@ describe("the rollout of a manifest", function () {
   it("changes one node at a time, and leaves no record [guard: hold-rollout-manifests]", async () => {
     const site = await Site.withFiles(3);
     site.declare("--leader-elect=true", "--leader-elect=false", [scheduler]);
+    const writes = site.preview().steps.filter(({ kind, isForecast }) => kind === "writeManifest" && !isForecast);
+    expect(writes.map(({ node }) => node)).to.deep.equal(["cp-0"]);
     const { applied } = await site.settles();
     expect(applied.map(({ kind, node }) => `${node} ${kind}`)).to.deep.equal(
       site.nodes.flatMap((node) => [`${node} writeManifest`, `${node} settleFiles`]),
