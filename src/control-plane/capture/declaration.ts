@@ -62,8 +62,8 @@ export interface KeptDeclaration {
   readonly node: string;
   /** Absent if this applies to all pods of the node. */
   readonly pod?: string;
-  /** `unobserved` and `unproven` may be transient. */
-  readonly kind: "unobserved" | "faulty" | "unproven" | "edited" | "conflict";
+  /** `unobserved`, `locked` and `unproven` may be transient. */
+  readonly kind: "unobserved" | "locked" | "faulty" | "unproven" | "edited" | "conflict";
   readonly reason: string;
 }
 

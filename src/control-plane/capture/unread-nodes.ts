@@ -18,11 +18,11 @@ export function withoutLockedNodes(observations: readonly NodeObservation[]): re
 export function whyUnread(
   observations: readonly NodeObservation[],
   name: string,
-): { readonly kind: "unobserved" | "unproven"; readonly reason: string } {
+): { readonly kind: "unobserved" | "locked"; readonly reason: string } {
   const observation = observations.find(({ node }) => node === name);
   const lock = lockOf(observation);
   if (lock !== undefined)
-    return { kind: "unproven", reason: `the node is locked: ${lock.holder} is running ${lock.step}` };
+    return { kind: "locked", reason: `the node is locked: ${lock.holder} is running ${lock.step}` };
   const unobserved = (reason: string) => ({ kind: "unobserved", reason }) as const;
   if (observation === undefined) return unobserved("the node was not observed");
   if (observation.kind === "unreachable") return unobserved(`the node is unreachable: ${observation.message}`);

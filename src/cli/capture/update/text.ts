@@ -69,6 +69,7 @@ function changeLines(path: string, declared: JsonValue | undefined, live: JsonVa
 const nextSteps = {
   faulty: advice`run ${quorate("preview")} to see the repair; if the change is intended, fix the pod and run this command again`,
   unobserved: "run this command again when the node can be observed",
+  locked: "run this command again when that run has finished",
   unproven: advice`if the pod is still starting, retry in a minute; otherwise run ${quorate("preview")} to see the repair`,
   edited: advice`run ${quorate("up")} to apply the edit`,
   conflict: advice`to keep both, undo your edit in the project, run this command again, and repeat the edit; otherwise run ${quorate("preview")}`,

@@ -331,7 +331,7 @@ describe("an upgrade that was never captured", function () {
     const { adopted, kept } = updateDeclaration(site.controlPlane, observations, { ...site.recorded, backups: [] });
     expect(new Set(adopted.map((own) => own.node))).to.have.keys("cp-2");
     const keptNodes = kept.filter(({ pod }) => pod === undefined).map((own) => `${own.node} ${own.kind}`);
-    expect(keptNodes).to.deep.equal(["cp-0 unproven", "cp-1 unobserved"]);
+    expect(keptNodes).to.deep.equal(["cp-0 locked", "cp-1 unobserved"]);
   });
 
   it("is captured in full after a capture of its version alone, unless the project has an unapplied edit", async () => {
