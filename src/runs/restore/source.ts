@@ -18,7 +18,7 @@ import { inputError, unsupportedError } from "../../core/errors";
 import { observedViews } from "../../etcd/assessment";
 import type { CopyIdentity } from "../../etcd/identity";
 import { heldClusters } from "../../etcd/plan/assess/cluster-identity";
-import { identityOfUnused } from "../../etcd/plan/assess/own-identity";
+import { identityOfUnused, ownIdentity } from "../../etcd/plan/assess/own-identity";
 import { viewOf } from "../../etcd/plan/assess/views";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
@@ -106,10 +106,10 @@ export async function openSource(
     if (options.files === "none")
       listRequest(consents, "unchecked-files", data, "restore without checking the CA and the keys");
     const final = options.disableEtcdAuth === true ? withoutAuthentication(session, data, consents) : data;
+    const ids = ownIdentity({ etcd, views, history: site.history() }).generations.map(({ clusterId }) => clusterId);
+    // The restore's record has named the old data, whichever cluster the nodes or the state have now.
+    const wayBack = options.goBack === true && { replacedBy: [...heldClusters(views), ...ids] };
     // The planner gets only the file. One that the operator has named keeps its own label.
-    const wayBack = options.goBack === true && {
-      replacedBy: [...heldClusters(views)],
-    };
     if (dirname(final.file) === session.directory)
       writeLabel(final.file, { identity: { ...data.identity, ...wayBack } });
     return final;
