@@ -157,9 +157,9 @@ export const etcdReasons = {
   },
   "etcd-restore-source": {
     meaning:
-      "The declared restore source was rejected: a node has newer data, a cluster is still running, or the source is another cluster's or needs a key.",
+      "The declared restore source was rejected: a node has newer data, a cluster is still running, or the source may be another cluster's or needs a key.",
     cause: "Another node has newer data, the outage is over, or the wrong source was named.",
-    act: "Use the source that the message suggests, or remove `restore`. To discard the newer data on purpose, accept the printed risk.",
+    act: "Use the source that the message suggests, or remove `restore`. To discard the newer data on purpose, or if you know that the source is this cluster's, accept the printed risk.",
     avoid: "Do not shut down the node with the newer data to bypass this check.",
   },
   "etcd-restore-used": {

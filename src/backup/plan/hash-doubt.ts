@@ -8,6 +8,6 @@ import type { PolicyRecord } from "../policy-record";
 export function hashDoubtFindings({ id, hashDoubt }: PolicyRecord): readonly Finding[] {
   if (hashDoubt === undefined) return [];
   const cause = `the data of backup ${id} ${hashDoubtTexts[hashDoubt]}`;
-  const nextStep = advice`run ${quorate("doctor")}, repair etcd if it reports a fault, then take another backup`;
+  const nextStep = advice`run ${quorate("doctor")}, repair etcd if it reports a fault, then take another backup; to restore, prefer an earlier one`;
   return [(hashDoubt === "disputed" ? fault : note)("backup-data-unconfirmed", "etcd", cause, { nextStep })];
 }

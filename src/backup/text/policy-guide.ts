@@ -1,6 +1,7 @@
 // Renders HOW-TO-OPEN.txt for a backup of `quorate backup create`. It explains how to open the backup with standard tools.
 
 import { quoteWord } from "../../core/quote";
+import { hashDoubtFindings } from "../plan/hash-doubt";
 import type { PolicyFile, PolicyRecord } from "../policy-record";
 
 export function renderPolicyGuide(record: PolicyRecord): string {
@@ -17,6 +18,7 @@ export function renderPolicyGuide(record: PolicyRecord): string {
     `Backup of a Kubernetes control plane, taken ${record.takenAt}.`,
     `etcd cluster ${record.clusterId}, revision ${record.revision}, ${record.totalKeys} keys.`,
     ...(record.missingNodes.length === 0 ? [] : [`Files are missing for: ${record.missingNodes.join(", ")}.`]),
+    ...hashDoubtFindings(record).map(({ cause }) => `Warning: ${cause}.`),
     "",
     "To restore the cluster, run in the Quorate project:",
     `  quorate restore ${quoteWord(record.id)}${isEncrypted ? ' --identity "$KEY_FILE"' : ""}`,

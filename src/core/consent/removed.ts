@@ -25,7 +25,7 @@ export function withoutRemovedKeys(settings: JsonObject): JsonObject {
 export function noteRemovedKeys(settings: JsonObject): string | undefined {
   const keys = removedKeysIn(settings);
   if (keys.length === 0) return undefined;
-  return `ignoring ${keys.join(", ")}: only the ID of a risk accepts it now; remove the old setting, and pass the ID that a refusal prints to --accept, or add it to \`accept\``;
+  return `ignoring ${keys.join(", ")}: a risk is now accepted only by its ID; remove the old setting, and pass the ID that a refusal prints to --accept, or add it to \`accept\``;
 }
 
 function removedKeysIn(settings: JsonObject): readonly string[] {

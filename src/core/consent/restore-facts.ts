@@ -16,6 +16,7 @@ export interface RestoreRiskFacts {
   "member-gone": { readonly peerUrl: string };
   "other-members": { readonly source: string; readonly declared: readonly string[] };
   "foreign-source": { readonly source: string };
+  "disputed-backup": { readonly source: string };
   "unsealed-backup": { readonly source: string };
   "drop-settings": { readonly source: string; readonly settings: readonly string[] };
   "replace-files": { readonly source: string; readonly replacedDigest?: string | undefined };

@@ -50,9 +50,16 @@ export const restoreRows: { readonly [Kind in keyof RestoreRiskFacts]: Row<Kind>
     outage: ofData,
   },
   "foreign-source": {
-    meaning: "The source of a restore has another cluster's identity, even if it has the same members.",
+    meaning:
+      "The source of a restore has another cluster's identity, or nothing shows that it is this cluster's. The same members prove nothing.",
     facts: "the identity of the source's cluster",
     outage: ofData,
+  },
+  "disputed-backup": {
+    meaning:
+      "A restore uses a backup of a member whose data differed from another's, with no majority for either. It may be corrupt.",
+    facts: "the backup",
+    outage: ["day"],
   },
   "unsealed-backup": {
     meaning: "An encrypted backup has no seal, so any user who can write to its directory could have replaced it.",

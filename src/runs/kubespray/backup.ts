@@ -8,6 +8,7 @@ import { namedBackup, type PointRequest } from "../../backup/journal/point-in-ti
 import type { Cluster } from "../../backup/plan/ownership";
 import { listPolicyBackups, requireKeyFor } from "../../backup/repository";
 import { readBackupFiles } from "../../backup/repository/backup-files";
+import { requireUndisputed } from "../../backup/repository/disputed";
 import { openStore } from "../../backup/repository/open-store";
 import { foreignMembers } from "../../backup/snapshot/origin";
 import { advice } from "../../core/advice";
@@ -107,6 +108,7 @@ async function decrypt(order: LoadedRecoveryOptions, result: Proven, source: Bac
   const files = new Map<string, string>();
   if (suppliesSnapshot(source)) files.set(decryptedSnapshot, snapshot);
   const isDataRestored = suppliesSnapshot(source) && isRestore(result);
+  if (isDataRestored) await requireUndisputed({ record, store: opened.store }, consents);
   const summary = [
     `etcd data: ${isDataRestored ? point.title : "not from the backup, which supplies only the certificates"}`,
   ];

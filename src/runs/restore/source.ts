@@ -1,6 +1,7 @@
 // Opens and checks the data that `quorate restore` is asked to restore. Does not change a node.
 
 import { dirname, join } from "node:path";
+import { requireUndisputed } from "../../backup/repository/disputed";
 import type { DeclaredPlaces } from "../../backup/repository/node-backups";
 import {
   type DataRequest,
@@ -162,6 +163,8 @@ export async function openSnapshotData(session: SourceSession, point: DataReques
       throw inputError("--files replace needs a backup: a snapshot file has only etcd's data", {
         hint: "pass the file with --snapshot and add --files-from, or remove --files",
       });
+    if (origin.kind === "backup" && origin.backup.kind === "policy" && (options.filesOnly ?? options.finish) !== true)
+      await requireUndisputed(origin.backup, sources.secrets.consents);
     const { file, sha256 } = data.saveSnapshot(join(directory, "restored.db"));
     const own =
       origin.kind === "backup" ? sourceBackup(origin.backup, sources.secrets, given.kind === "latest") : undefined;

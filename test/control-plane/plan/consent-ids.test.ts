@@ -67,6 +67,7 @@ const cases: { readonly [Kind in RiskKind]: Case<Kind> } = {
   "unchecked-files": source,
   "unexplained-stop": { facts: { taskIds: [1, 2] }, later: { taskIds: [3, 4] }, isOfBosh: true },
   "unproven-manifest": { facts: { pod: "etcd", incarnation: "1", triedOn: "cp-1" } },
+  "disputed-backup": { ...source, ends: "with-time" },
   "unsealed-backup": { ...source, ends: "with-time" },
   "untested-edit": { facts: { ...file, edit: "e" }, later: changed },
   unverified: { facts: process },

@@ -51,6 +51,17 @@ describe("the source of a restore", () => {
     expect(await open({ backup: "etcd-2026-03-01T14:02.gz" })).to.include({ value: "1", key: plain.key });
   });
 
+  it("needs consent if another member had other data, and names a confirmed backup [guard: restore-disputed-backup]", async () => {
+    const store = directoryStore(at("store"));
+    const confirmed = await storeBackup(store, "2026-03-01T10:00:00Z", { revision: 7 }, snapshotOf("good"));
+    await storeBackup(store, "2026-03-01T11:00:00Z", { revision: 7, hashDoubt: "disputed" }, snapshotOf("bad"));
+    const refusal = await open({ store: "store" }).catch((error) => error);
+    expect([refusal.code, refusal.risks.map(({ kind }) => kind)]).to.deep.equal(["blocked", ["disputed-backup"]]);
+    expect(String(refusal.hint)).to.contain(confirmed.id);
+    expect(await open({ store: "store", backup: confirmed.id })).to.include({ value: "good" });
+    expect(await open({ store: "store", accept: [refusal.risks[0].id] })).to.include({ value: "bad" });
+  });
+
   it("names the given file if it is damaged, packed or encrypted", async () => {
     const snapshot = snapshotOf("1");
     for (const [index, content] of [

@@ -27,7 +27,7 @@ import { unfinishedFindings } from "../unfinished-backups";
 const silentStreamMs = 120_000;
 
 interface ListedBackup extends PolicyRecord {
-  readonly status: "complete" | "incomplete" | "damaged";
+  readonly status: "complete" | "incomplete" | "disputed" | "damaged";
   /** What an incomplete or damaged backup lacks. */
   readonly problems: readonly string[];
 }
@@ -89,7 +89,8 @@ function withStatus(record: PolicyRecord, { objects }: PolicyBackups): ListedBac
       .filter(({ key }) => key === "missing")
       .map(({ prefix }) => `it has no key for ${oneLine(prefix)}`),
   ];
-  return { ...record, status: isComplete(record) ? "complete" : "incomplete", problems };
+  if (!isComplete(record)) return { ...record, status: "incomplete", problems };
+  return { ...record, status: record.hashDoubt === "disputed" ? "disputed" : "complete", problems };
 }
 
 function backupFindings(

@@ -71,7 +71,8 @@ export function findUnconfirmedSource(
   if (!isRead || isKubernetes || isConfirmed || !isInDoubt(source, cluster, views)) return undefined;
   const message =
     "the data may be from another cluster: any cluster with the same peer URLs has its cluster ID, and no member's data confirms it";
-  return { ...foreignSource(source.identity, cluster, ""), message };
+  const { risk } = foreignSource(source.identity, cluster, "");
+  return { message, risk: { ...risk, summary: `restore data that may not be from cluster ${identityName(cluster)}` } };
 }
 
 export function foreignSource(source: CopyIdentity, cluster: Identity, evidence: string): ForeignSource {
