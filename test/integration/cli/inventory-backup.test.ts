@@ -52,7 +52,7 @@ describe("a kubespray recovery from a Quorate backup", function () {
     fs.readdirSync(site, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith("decrypted"));
 
   /** Stores a backup whose revision is its day. */
-  async function backUp(day: number, archives: Readonly<Record<string, NodeFiles>>, network = "10.0.0") {
+  async function backUp(day: number, archives: Readonly<Record<string, NodeFiles>>, network = "10.0.0", fields = {}) {
     const opened = openStore(store(), {});
     const recipients = [(await recipientOf(fs.readFileSync(project.identityFile, "utf8"))) ?? ""];
     const members = [1, 2, 3].map((n) =>
@@ -70,11 +70,12 @@ describe("a kubespray recovery from a Quorate backup", function () {
     };
     const files = [await put("snapshot", "db1", fs.readFileSync(file))];
     for (const [node, content] of Object.entries(archives)) files.push(await put("files", node, await tarOf(content)));
-    await putRecord(opened, recordAt(`2026-03-0${day}T12:00:00Z`, { revision: day, recipients, files }));
+    await putRecord(opened, recordAt(`2026-03-0${day}T12:00:00Z`, { revision: day, recipients, files, ...fields }));
   }
 
   before(async () => {
     project = await BackedUpProject.create();
+    await backUp(2, nodes, "10.0.0", { hashDoubt: "disputed" });
     await backUp(3, nodes, "10.9.9");
     await backUp(4, { cp1: nodes.cp1 });
     await backUp(5, { db2: nodes.db2 });
@@ -124,6 +125,16 @@ describe("a kubespray recovery from a Quorate backup", function () {
       expect(details.backup).to.include({ id: idOf(7), at: "2026-03-07T12:00:00.000Z", isDataRestored: false });
       expect(fs.readdirSync(out("decrypted"))).to.deep.equal(["pki.tar.gz"]);
       expect(copies()).to.deep.equal(["out/decrypted"]);
+    });
+
+    it("writes no recovery from a disputed backup without consent", async () => {
+      const words = `--broken-etcd db1,db2,db3 --backup ${idOf(2)}`;
+      const [accept] = /--accept disputed-backup-\w+/.exec(expectExit(await inventory(words), 3)) ?? [];
+      expect(copies()).to.deep.equal([]);
+      expectExit(await inventory(`${words} ${accept}`), 0);
+      expect(revision()).to.equal(2);
+      const listed = (await project.run("backup", "list", "-s", "prod")).output;
+      expect(listed.split("\n").find((line) => line.startsWith(idOf(2)))).to.contain("disputed");
     });
 
     it("rejects two sources, and a key without a backup", async () => {

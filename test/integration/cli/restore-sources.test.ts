@@ -10,6 +10,7 @@ import { directoryStore } from "../../../src/backup/stores/directory";
 import type { RestoreOptions } from "../../../src/cli/restore/options";
 import { verifySnapshotHash } from "../../../src/etcd-data/snapshot";
 import { writeSnapshot } from "../../../src/etcd-data/write-snapshot";
+import { openDeclaredBackup } from "../../../src/provider/control-plane/declared-backup";
 import { openSnapshotData, requestedPoint, type SourceSession } from "../../../src/runs/restore/source";
 import { storeBackup, storeStackBackup, useDirectory } from "../../backup/repository/stored-backups";
 import { TestContext } from "../../cli/test-context";
@@ -58,6 +59,9 @@ describe("the source of a restore", () => {
     const refusal = await open({ store: "store" }).catch((error) => error);
     expect([refusal.code, refusal.risks.map(({ kind }) => kind)]).to.deep.equal(["blocked", ["disputed-backup"]]);
     expect(String(refusal.hint)).to.contain(confirmed.id);
+    const declared = { backupPolicy: { store: { kind: "directory", path: at("store") } }, nodes: {} };
+    const ofProgram = await openDeclaredBackup(declared, { kind: "backup", id: "latest" }).catch((error) => error);
+    expect(ofProgram.risks).to.deep.equal(refusal.risks);
     expect(await open({ store: "store", backup: confirmed.id })).to.include({ value: "good" });
     expect(await open({ store: "store", accept: [refusal.risks[0].id] })).to.include({ value: "bad" });
   });
