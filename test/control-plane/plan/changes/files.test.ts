@@ -2,8 +2,8 @@
 
 import { expect } from "chai";
 import { updateDeclaration } from "../../../../src/control-plane/capture/declaration";
-import { findLiveFiles } from "../../../../src/control-plane/plan/changes/outdated";
 import { followsMembers } from "../../../../src/control-plane/plan/changes/member-references";
+import { findLiveFiles } from "../../../../src/control-plane/plan/changes/outdated";
 import { mapStrings } from "../../../../src/core/json";
 import { fileAt } from "../../../../src/nodes/world/disk";
 import { type Fault, observeNode } from "../../../../src/simulator";
