@@ -24,7 +24,7 @@ type Reason = State["reason"];
 
 const apiServer = "kube-apiserver";
 
-export const nothingAtStake: State = { state: "down", reason: undefined, incarnation: "" };
+const nothingAtStake: State = { state: "down", reason: undefined, incarnation: "" };
 
 export function standingOf(disturbance: Disturbance, step: Step, plan: Plan, facts: ScopeFacts): State {
   // A forecast is judged when it is planned again. A start stops nothing, apart from its known hazards.
