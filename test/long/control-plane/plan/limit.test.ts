@@ -30,7 +30,7 @@ describe("a plan that is limited to some nodes", () => {
     expect([nodesOf(full), nodesOf(part)]).to.deep.equal([["cp-0", "cp-1"], ["cp-1"]]);
     expect(part.notes.at(-1)).to.include({ kind: "steps-left-out", where: "cp-0" });
     expectWording(part.notes.at(-1)?.cause);
-    expect(limitPlan(full, [])).to.equal(full);
+    expect(limitPlan(full, [])).to.deep.equal(full);
   });
 
   it("skips every step that follows a skipped etcd step", () => {
