@@ -155,9 +155,12 @@ export const startsOnOldCopy = misreading((node) => {
 });
 
 /** Lets `--node` write a rejected file again, also under the last API server. */
-export const retriesUnderLastApiServer = misreading((node, all) => {
-  const files = valueIn(node.files);
-  const servers = all.filter((other) => manifestOf(other, "kube-apiserver") !== undefined);
-  if (files === undefined || all.length === 1 || servers.length > 1) return node;
-  return { ...node, files: seen({ ...files, records: files.records.filter(({ state }) => state !== "rejected") }) };
-});
+export const retriesUnderLastApiServer: EpisodeParts = {
+  rehearsed: ({ kind }) => kind === "restart-without-peers",
+  ...misreading((node, all) => {
+    const files = valueIn(node.files);
+    const servers = all.filter((other) => manifestOf(other, "kube-apiserver") !== undefined);
+    if (files === undefined || all.length === 1 || servers.length > 1) return node;
+    return { ...node, files: seen({ ...files, records: files.records.filter(({ state }) => state !== "rejected") }) };
+  }),
+};
