@@ -13,6 +13,7 @@ import { journalEndMs, openPoint } from "../journal/point-in-time";
 import type { PointRequest } from "../journal-point";
 import { hashDoubtFindings } from "../plan/hash-doubt";
 import { type CheckedFile, checkSnapshotFile } from "../snapshot/file";
+import { requireUndisputed } from "./disputed";
 import { chooseNamed, sharedStoreWarnings } from "./named-backup";
 import {
   authenticate,
@@ -56,12 +57,25 @@ export interface OpenedData {
   close(): void;
 }
 
-/** @throws RecoveryError if the source is missing or damaged. It never returns older data instead. */
-export async function openData(request: DataRequest, sources: DataSources): Promise<OpenedData> {
+/**
+ * `use` is "inspect" if none of the data can reach a cluster.
+ * @throws RecoveryError if the source is missing, damaged or disputed. It never returns older data instead.
+ */
+export async function openData(
+  request: DataRequest,
+  sources: DataSources,
+  use: "restore" | "inspect" = "restore",
+): Promise<OpenedData> {
   const data = await openRequested(request, sources);
   const backup = data.origin.kind === "backup" ? data.origin.backup : undefined;
-  const doubts = backup?.kind === "policy" ? hashDoubtFindings(backup.record) : [];
-  return { ...data, warnings: [...data.warnings, ...doubts.map(({ cause }) => cause)] };
+  if (backup?.kind !== "policy") return data;
+  try {
+    if (use === "restore") await requireUndisputed(backup, sources.secrets.consents);
+  } catch (error) {
+    data.close();
+    throw error;
+  }
+  return { ...data, warnings: [...data.warnings, ...hashDoubtFindings(backup.record).map(({ cause }) => cause)] };
 }
 
 async function openRequested(request: DataRequest, sources: DataSources): Promise<OpenedData> {

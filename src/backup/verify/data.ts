@@ -58,7 +58,7 @@ export async function verifyData(request: Request): Promise<Verification> {
 /** Returns a finding if a file is damaged. */
 async function readData({ data, sources }: Request, out: string) {
   try {
-    const opened = await openData(data, sources);
+    const opened = await openData(data, sources, "inspect");
     try {
       const { origin, warnings, hasNoHash = false } = opened;
       const snapshotFile = opened.saveSnapshot(out).file;

@@ -3,7 +3,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
-import { requireUndisputed } from "../../backup/repository/disputed";
 import { findBackups, placesOf } from "../../backup/repository/node-backups";
 import { type DataRequest, openData } from "../../backup/repository/open-data";
 import { unpack } from "../../backup/restore/node-archives";
@@ -60,8 +59,6 @@ async function open(controlPlane: ControlPlaneDeclaration, source: BackupSource)
   try {
     const { origin } = data;
     const { revision } = data.keys;
-    if (origin.kind === "backup" && origin.backup.kind === "policy")
-      await requireUndisputed(origin.backup, secrets.consents);
     const backup =
       origin.kind === "backup" && mode !== "none" ? sourceBackup(origin.backup, secrets, false) : undefined;
     const archives = backup && (await fetchArchives(controlPlane, directory.path, backup));

@@ -33,7 +33,7 @@ export interface SideSources extends DataSources {
 
 export async function openSide(request: SideRequest, sources: SideSources): Promise<Side> {
   if (request.kind === "live") return openLive(sources);
-  const data = await openData(request, sources);
+  const data = await openData(request, sources, "inspect");
   const { origin, keys: keySpace, warnings, close } = data;
   const label = origin.kind === "file" ? origin.path : `${zonedTimeText(origin.atMs)}, from ${originText(data)}`;
   const side = { label, keySpace, encryptionKeys: [], warnings, close };

@@ -152,7 +152,7 @@ function hasStore({ site: { controlPlane }, options }: ObservedSession): boolean
 /** The data is only compared, so it need not be the backup that the passphrase is for. */
 function openLatest({ context, options, site }: ObservedSession): Promise<OpenedData> {
   const { places, secrets } = dataSources(context, options, async () => site.controlPlane);
-  return openData({ kind: "latest" }, { places, secrets: { ...secrets, isPassphraseOptional: true } });
+  return openData({ kind: "latest" }, { places, secrets: { ...secrets, isPassphraseOptional: true } }, "inspect");
 }
 
 /** The planner refuses a survivor if another member has newer data, so only the store can show what the survivor lacks. */

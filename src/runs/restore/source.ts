@@ -1,7 +1,6 @@
 // Opens and checks the data that `quorate restore` is asked to restore. Does not change a node.
 
 import { dirname, join } from "node:path";
-import { requireUndisputed } from "../../backup/repository/disputed";
 import type { DeclaredPlaces } from "../../backup/repository/node-backups";
 import {
   type DataRequest,
@@ -150,7 +149,9 @@ export async function openSnapshotData(session: SourceSession, point: DataReques
   const sources = dataSources(context, options, async () => declared);
   const files = options.filesFrom === undefined ? undefined : await filesFrom(session, sources, options.filesFrom);
   const given: DataRequest = options.snapshot === undefined ? point : { kind: "path", path: options.snapshot };
-  const data = await openData(located(context, options, given), sources);
+  // The source of an unfinished restore was accepted when it began.
+  const use = (options.filesOnly ?? options.finish) === true ? "inspect" : "restore";
+  const data = await openData(located(context, options, given), sources, use);
   try {
     const { origin } = data;
     const { revision } = data.keys;
@@ -163,8 +164,6 @@ export async function openSnapshotData(session: SourceSession, point: DataReques
       throw inputError("--files replace needs a backup: a snapshot file has only etcd's data", {
         hint: "pass the file with --snapshot and add --files-from, or remove --files",
       });
-    if (origin.kind === "backup" && origin.backup.kind === "policy" && (options.filesOnly ?? options.finish) !== true)
-      await requireUndisputed(origin.backup, sources.secrets.consents);
     const { file, sha256 } = data.saveSnapshot(join(directory, "restored.db"));
     const own =
       origin.kind === "backup" ? sourceBackup(origin.backup, sources.secrets, given.kind === "latest") : undefined;
