@@ -113,12 +113,15 @@ export function adviseRecovery(planning: Planning): Advice {
 
 /** Returns the edit that declares the newest stored snapshot. An unused directory may be newer, and no edit restores that. */
 export function rollBackActions(planning: Planning): readonly NextAction[] {
-  const { views, history } = planning.input;
+  const { etcd, views, history } = planning.input;
   const [stored] = history.backups.toSorted((a, b) => b.takenAtSeconds - a.takenAtSeconds);
   const observed = observedViews(views);
   if (stored === undefined || observed.length < views.length || unusedDataOf(planning).length > 0) return [];
   const { file, sha256, revision } = stored;
-  const aboveRevision = Math.max(0, ...observed.map(({ etcd }) => revisionHeldBy(etcd) ?? 0));
+  // Declaring a refused source again under another name would meet the same refusal.
+  const declared = isRestoreLeftOver(etcd, history) ? undefined : etcd.restore?.source;
+  if (declared?.kind === "snapshot" && declared.sha256 === sha256) return [];
+  const aboveRevision = Math.max(0, ...observed.map((view) => revisionHeldBy(view.etcd) ?? 0));
   const source = { kind: "snapshot" as const, file, sha256, revision, aboveRevision };
   return [editRestore({ name: unusedRestoreName(planning), source })];
 }
