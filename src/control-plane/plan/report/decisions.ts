@@ -51,7 +51,7 @@ export function reportDecisions(plan: Plan, decisions: readonly Decision[], comp
   );
   return {
     ...plan,
-    drifts: driftsFromDeclaration(plan, decisions),
+    drifts: driftsFromDeclaration(plan, decisions, comparison),
     blockers: [
       ...distinctBlockers(ofPods.map(({ blocker }) => blocker)),
       ...plan.blockers.filter((own) => !ofPods.some(({ blocker }) => blocker === own)),
@@ -74,13 +74,18 @@ function keyOf({ at, part, subject }: Decision): string {
  * The steps lead to the decided Pods, so their drifts are from those. The operator must see the drift from the declaration, except where
  * an upgrade has dropped settings: the rest of that difference is the upgrade itself.
  */
-function driftsFromDeclaration({ drifts }: Plan, decisions: readonly Decision[]): readonly Drift[] {
+function driftsFromDeclaration(
+  { drifts }: Plan,
+  decisions: readonly Decision[],
+  { places }: Comparison,
+): readonly Drift[] {
   const departing = decisions.filter(
     ({ part, answer, repair, isOfUpgrade }) => part === "manifest" && (answer !== "apply" || (repair && !isOfUpgrade)),
   );
   const isOf = ({ at, subject }: Decision, drift: Drift): boolean =>
     drift.kind === "manifest-differs" && drift.node === at.node.node && drift.pod === subject;
-  const real = departing.flatMap((own) => own.at.drifts.filter((drift) => isOf(own, drift)));
+  const declared = [...new Set(places.flatMap(({ drift }) => drift ?? []))];
+  const real = departing.flatMap((own) => declared.filter((drift) => isOf(own, drift)));
   const left = new Set(decisions.filter(({ answer }) => answer === "leave").map(keyOf));
   const merged = decisions.filter(({ isOfUpgrade }) => isOfUpgrade);
   const shown = drifts.map((drift) => {

@@ -382,6 +382,19 @@ describe("an upgrade that was never captured", function () {
     await expectAsks(site, "revert-needs-consent");
   });
 
+  it("keeps the drift of a held manifest in an undo, which classifies nothing", async () => {
+    const site = await siteWithOwnSettings(1);
+    const { controlPlane } = site;
+    const observations = [observeNode(site.world, node, controlPlane)];
+    const { drifts } = planOnce({
+      controlPlane,
+      observations,
+      history: { ...site.recorded, backups: [] },
+      isUndo: true,
+    });
+    expect(drifts.filter(({ kind }) => kind === "manifest-differs").map(({ pod }) => pod)).to.include("kube-scheduler");
+  });
+
   it("is left alone while its image is on the way [guard: revert-upgrade-in-progress]", async () => {
     const site = await Site.adopted(3);
     site.inject(edited(node, apiServer, oldTags.kubernetes, newTags.kubernetes));
