@@ -73,3 +73,8 @@ export type PolicyFile = PolicyRecord["files"][number];
 export function isComplete({ encryption, missingNodes }: PolicyRecord): boolean {
   return missingNodes.length === 0 && encryption.every(({ key }) => key !== "missing");
 }
+
+/** Checks whether a backup is complete, and no comparison with another member has left a doubt about its data. */
+export function isConfirmed(record: PolicyRecord): boolean {
+  return isComplete(record) && record.hashDoubt === undefined;
+}

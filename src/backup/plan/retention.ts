@@ -1,7 +1,7 @@
 // Decides which backups a retention policy no longer needs.
 
 import type { Retention } from "../../control-plane/backup-policy";
-import { isComplete, type PolicyRecord } from "../policy-record";
+import { isComplete, isConfirmed, type PolicyRecord } from "../policy-record";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
@@ -42,9 +42,7 @@ export function expiredBackups(
     beforePause !== undefined && recent[0] !== undefined && timeOf(recent[0]) - timeOf(beforePause) > longestMs;
   const kept = new Set([
     // guard: prune-last-compared-backup
-    oldestFirst.findLast(
-      (record) => isComplete(record) && record.hashDoubt === undefined && timeOf(record) <= timeOf(verified),
-    ),
+    oldestFirst.findLast((record) => isConfirmed(record) && timeOf(record) <= timeOf(verified)),
     // guard: prune-backup-before-pause
     ...(hasPause && longestMs > 0 ? [beforePause] : []),
     // guard: prune-first-backup-of-period

@@ -8,7 +8,7 @@ import { blockedError } from "../../core/errors";
 import { hashDoubtTexts } from "../../etcd/plan/assess/corruption";
 import type { ObjectStore } from "../object-store";
 import { ownBackups } from "../plan/ownership";
-import { isComplete, type PolicyRecord } from "../policy-record";
+import { isConfirmed, type PolicyRecord } from "../policy-record";
 import { listPolicyBackups } from "./index";
 
 /** @throws RecoveryError "blocked" unless the risk is accepted. It names the newest backup that another member has confirmed. */
@@ -18,7 +18,7 @@ export async function requireUndisputed(
 ): Promise<void> {
   if (record.hashDoubt !== "disputed") return;
   const { records } = await listPolicyBackups(store);
-  const confirmed = ownBackups(record, records).find((other) => isComplete(other) && other.hashDoubt === undefined);
+  const confirmed = ownBackups(record, records).find(isConfirmed);
   const instead =
     confirmed === undefined
       ? "the store has no confirmed backup"

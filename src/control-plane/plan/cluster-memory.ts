@@ -110,8 +110,8 @@ export class ClusterMemory {
   }
 
   /**
-   * A single member has no peer that could confirm its data. If the stack has no revision yet, the run adopts that of a store that is
-   * not empty. Returns the note that asks the operator to check it.
+   * A single member has no peer that could confirm its data. If the stack has no revision yet, the run adopts the member's
+   * revision, unless its store is empty. Returns the note that asks the operator to check it.
    */
   adoptRevision(readInput: () => RestoreInput): readonly Finding[] {
     if (this.known.lastRevision !== undefined) return [];

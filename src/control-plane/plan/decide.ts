@@ -38,7 +38,7 @@ export interface RunFacts extends Progress {
   readonly leaves?: "all" | "held" | undefined;
 }
 
-/** In a decision, `objections` and `ifDeliberate` are those that no consent has lifted. */
+/** A decision keeps only the objections that the operator has not accepted. */
 export function decide(changes: readonly Change[], run: RunFacts): readonly Decision[] {
   // All tighter modes of a node share one objection.
   const lift = memoized((objection: Objection) => unlessAccepted([objection], run.consents));

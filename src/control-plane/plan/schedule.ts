@@ -54,13 +54,15 @@ function targetOf({ at, subject, answer, repair, objections }: Decision): JsonOb
   return objections.length > 0 ? keptPod(at.node, subject) : manifestPod(at.node, subject);
 }
 
+function isAbout({ at, part, subject }: Decision, { node, pod }: PodContainer): boolean {
+  return part === "manifest" && at.node === node && subject === pod;
+}
+
 /** Holds the changes that break a skew policy. To avoid a partial upgrade, one refusal holds every change of a version. */
 function withVersionRules(
   decisions: readonly Decision[],
   comparison: Comparison,
 ): { readonly decisions: readonly Decision[]; readonly versions: readonly VersionChange[] } {
-  const isAbout = ({ at, part, subject }: Decision, { node, pod }: PodContainer): boolean =>
-    part === "manifest" && at.node === node && subject === pod;
   const departing = decisions.filter((own) => own.part === "manifest" && (own.answer !== "apply" || own.repair));
   const kept = comparison.places.filter((place) => departing.some((own) => isAbout(own, place)));
   const versions = findVersionChanges(comparison).filter(({ place }) => !kept.includes(place));
@@ -95,7 +97,7 @@ function heldMembers(manifests: readonly Decision[], { places }: Comparison): Re
   const ofEtcd = places.filter(({ family, declaredPod }) => family === "etcd" || isEtcdPod(declaredPod));
   return Object.fromEntries(
     manifests
-      .filter(({ at, subject }) => ofEtcd.some(({ node, pod }) => node === at.node && pod === subject))
+      .filter((own) => ofEtcd.some((place) => isAbout(own, place)))
       .flatMap(({ at, objections: [first] }) => (first === undefined ? [] : [[at.node.node, first.blocker]])),
   );
 }

@@ -106,9 +106,10 @@ export async function openSource(
     if (options.files === "none")
       listRequest(consents, "unchecked-files", data, "restore without checking the CA and the keys");
     const final = options.disableEtcdAuth === true ? withoutAuthentication(session, data, consents) : data;
-    const ids = ownIdentity({ etcd, views, history: site.history() }).generations.map(({ clusterId }) => clusterId);
+    const ownIds = () =>
+      ownIdentity({ etcd, views, history: site.history() }).generations.map(({ clusterId }) => clusterId);
     // The restore's record has named the old data, whichever cluster the nodes or the state have now.
-    const wayBack = options.goBack === true && { replacedBy: [...heldClusters(views), ...ids] };
+    const wayBack = options.goBack === true && { replacedBy: [...heldClusters(views), ...ownIds()] };
     // The planner gets only the file. One that the operator has named keeps its own label.
     if (dirname(final.file) === session.directory)
       writeLabel(final.file, { identity: { ...data.identity, ...wayBack } });

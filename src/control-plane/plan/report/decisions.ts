@@ -66,7 +66,7 @@ export function reportDecisions(plan: Plan, decisions: readonly Decision[], comp
   };
 }
 
-function keyOf({ at, part, subject }: Decision): string {
+function differenceKeyOf({ at, part, subject }: Decision): string {
   return differenceKey({ node: at.node.node, part, subject });
 }
 
@@ -86,12 +86,12 @@ function driftsFromDeclaration(
     drift.kind === "manifest-differs" && drift.node === at.node.node && drift.pod === subject;
   const declared = [...new Set(places.flatMap(({ drift }) => drift ?? []))];
   const real = departing.flatMap((own) => declared.filter((drift) => isOf(own, drift)));
-  const left = new Set(decisions.filter(({ answer }) => answer === "leave").map(keyOf));
+  const left = new Set(decisions.filter(({ answer }) => answer === "leave").map(differenceKeyOf));
   const merged = decisions.filter(({ isOfUpgrade }) => isOfUpgrade);
   const shown = drifts.map((drift) => {
     const own = merged.find((other) => isOf(other, drift));
     if (own === undefined || drift.kind !== "manifest-differs") return drift;
-    // A screen shows only the first settings, so those that stored data depends on come first.
+    // A screen shows only the first settings, so the flags that stored data depends on come first.
     const lasting = flagRulesFor(own.at.declared.staticPods[own.subject] ?? {});
     const rank = ({ flag }: PropertyChange): number => (lasting.some((rule) => rule.flag === flag) ? 0 : 1);
     return { ...drift, changes: drift.changes.toSorted((a, b) => rank(a) - rank(b)) };
@@ -113,7 +113,7 @@ function rejectedEdits(
   decisions: readonly Decision[],
   { controlPlane, observations }: Comparison,
 ): readonly PlannedDifference[] {
-  const classified = new Set(decisions.filter(({ kind }) => kind !== undefined).map(keyOf));
+  const classified = new Set(decisions.filter(({ kind }) => kind !== undefined).map(differenceKeyOf));
   return observations.flatMap((observation) => {
     const rejections = allRejections({ controlPlane, observations: [observation] });
     return drifts.flatMap((drift): readonly PlannedDifference[] => {

@@ -18,7 +18,7 @@ interface UndoFacts {
 }
 
 /**
- * Holds every step except those that restore a manifest or a file, load it, or wait for its reader. If
+ * Keeps only the steps that restore a manifest or a file, load it, or wait for its reader. If
  * the undo is refused, only a file that is already written is still loaded or taken back.
  */
 // guard: hold-unrelated-to-undo
