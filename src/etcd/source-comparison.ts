@@ -31,6 +31,8 @@ export interface SourceComparison {
   readonly identity?: CopyIdentity | undefined;
   /** True if a member's data shows that the snapshot is from its cluster. Read only for a snapshot that has no other sign of that. */
   readonly sharesHistory?: boolean | undefined;
+  /** True if the snapshot is on this machine, but Quorate cannot read it. */
+  readonly isUnreadable?: boolean | undefined;
   /** Why an encrypted snapshot could not be opened. */
   readonly obstacle?: string | undefined;
   readonly members: Readonly<Record<string, MemberComparison>>;

@@ -41,7 +41,7 @@ export class DataComparison {
     } catch (error) {
       if (!isRecoveryError(error) || error.code !== "input" || this.source.kind !== "snapshot") throw error;
       // A damaged file in the declaration must not keep `up` from starting the members.
-      return { snapshot: { revision: this.source.revision, kubeSystem: {} }, members: {} };
+      return { snapshot: { revision: this.source.revision, kubeSystem: {} }, isUnreadable: true, members: {} };
     }
   }
 

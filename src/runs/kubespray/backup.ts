@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { registerExitCommand } from "../../adapters/exit-command";
 import { scratchDirectory } from "../../adapters/private-directory";
 import { namedBackup, type PointRequest } from "../../backup/journal/point-in-time";
+import { hashDoubtFindings } from "../../backup/plan/hash-doubt";
 import type { Cluster } from "../../backup/plan/ownership";
 import { listPolicyBackups, requireKeyFor } from "../../backup/repository";
 import { readBackupFiles } from "../../backup/repository/backup-files";
@@ -112,7 +113,7 @@ async function decrypt(order: LoadedRecoveryOptions, result: Proven, source: Bac
   const summary = [
     `etcd data: ${isDataRestored ? point.title : "not from the backup, which supplies only the certificates"}`,
   ];
-  const warnings = [...point.warnings];
+  const warnings = [...point.warnings, ...(isDataRestored ? hashDoubtFindings(record) : []).map(({ cause }) => cause)];
   if (order.request.pkiBackup === join(order.folder, decryptedPki)) {
     const packed = await packCertificates(await readBackupFiles(opened.store, record, opened.identities), {
       backupId: record.id,

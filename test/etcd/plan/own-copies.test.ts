@@ -166,6 +166,7 @@ describe("a source that nothing links to the cluster", () => {
     expect(risksWith({ memberIds })).to.deep.equal(["foreign-source"]);
     expect(risksWith({ memberIds }, { sharesHistory: true })).to.deep.equal([]);
     expect(risksWith(own)).to.deep.equal([]);
+    expect(risksWith({}, { isUnreadable: true })).to.deep.equal(["foreign-source"]);
   });
 });
 

@@ -131,7 +131,7 @@ describe("a kubespray recovery from a Quorate backup", function () {
       const words = `--broken-etcd db1,db2,db3 --backup ${idOf(2)}`;
       const [accept] = /--accept disputed-backup-\w+/.exec(expectExit(await inventory(words), 3)) ?? [];
       expect(copies()).to.deep.equal([]);
-      expectExit(await inventory(`${words} ${accept}`), 0);
+      expect(expectExit(await inventory(`${words} ${accept}`), 0)).to.contain(`warning: the data of backup ${idOf(2)}`);
       expect(revision()).to.equal(2);
       const listed = (await project.run("backup", "list", "-s", "prod")).output;
       expect(listed.split("\n").find((line) => line.startsWith(idOf(2)))).to.contain("disputed");

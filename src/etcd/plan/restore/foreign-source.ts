@@ -64,13 +64,16 @@ export function findUnconfirmedSource(
   { views, history }: Pick<EtcdPlanInput, "views" | "history">,
 ): ForeignSource | undefined {
   const { clusterId, memberIds, kubeSystem } = source.identity;
-  const isRead = (clusterId ?? memberIds) !== undefined;
+  const hasId = (clusterId ?? memberIds) !== undefined;
+  // A file that is not on this machine reaches no node. One that is here and shows no ID may still open in etcd.
+  const isRead = hasId || history.sourceComparison?.isUnreadable === true;
   const isKubernetes = kubeSystem?.uid !== undefined && cluster.hasNoUid !== true;
   const isConfirmed =
     history.sourceComparison?.sharesHistory === true || history.backups.some(({ sha256 }) => sha256 === source.sha256);
   if (!isRead || isKubernetes || isConfirmed || !isInDoubt(source, cluster, views)) return undefined;
-  const message =
-    "the data may be from another cluster: any cluster with the same peer URLs has its cluster ID, and no member's data confirms it";
+  const message = hasId
+    ? "the data may be from another cluster: any cluster with the same peer URLs has its cluster ID, and no member's data confirms it"
+    : "the data may be from another cluster: its file is damaged, or in a format that Quorate cannot read";
   const { risk } = foreignSource(source.identity, cluster, "");
   return { message, risk: { ...risk, summary: `restore data that may not be from cluster ${identityName(cluster)}` } };
 }
