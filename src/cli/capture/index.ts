@@ -7,6 +7,7 @@ import { type CommandContext, locate, renderResult, requireConsent, runCommand }
 import { acceptOption } from "../options/accept";
 import { refuseFoundationOptions, withFoundationOptions } from "../options/foundation";
 import { hasNodeOptions, withNodes } from "../options/nodes";
+import { probeTimeoutOption } from "../options/probe-timeout";
 import { type CaptureOptions, prepareCapture } from "./prepare";
 
 interface CommandOptions extends Omit<CaptureOptions, "stack"> {
@@ -36,6 +37,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--preview-only", "with --update: only show the diff")
     .option("-y, --yes", "with --update: do not ask for confirmation; required without a terminal")
     .addOption(acceptOption())
+    .addOption(probeTimeoutOption())
     .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
@@ -70,7 +72,7 @@ function update(context: CommandContext, options: CommandOptions): Promise<numbe
   const unusable = hasHosts ? files === false || accept !== undefined : sshConfig !== undefined;
   if (unusable || service.length > 0 || (deployment ?? masters ?? force) !== undefined || !etcd)
     throw inputError("--update reads the settings from the stack", {
-      hint: "combine it only with --stack, --cwd, --preview-only, --yes and --json, and with either --no-files and --accept, or the current hosts (--inventory or --node, and --ssh-config)",
+      hint: "combine it only with --stack, --cwd, --preview-only, --probe-timeout, --yes and --json, and with either --no-files and --accept, or the current hosts (--inventory or --node, and --ssh-config)",
     });
   refuseFoundationOptions(options);
   if (options.previewOnly !== true) requireConsent(context, options, "capture --update");

@@ -3,6 +3,7 @@
 import * as path from "node:path";
 import { systemClock } from "../../adapters/system-clock";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
+import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
 import { type Advice, advice, quorate } from "../../core/advice";
 import { countText } from "../../core/count";
@@ -29,13 +30,14 @@ import { commandName } from "../context";
 import type { BackupChoice } from "../init/backup";
 import { refuseFoundationOptions } from "../options/foundation";
 import { type NodeOptions, nodesOf } from "../options/nodes";
+import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 import type { CapturedDeployment } from "./deployment";
 import { etcdLoginNotes, refuseDeniedEtcd } from "./etcd-login";
 import type { FoundationCaptureOptions } from "./foundation";
 import { refuseSudoFailures, sudoPasswordNotes } from "./sudo";
 
 /** The nodes to capture, and where to write the declaration. */
-export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions, ProtectionOptions {
+export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions, ProtectionOptions, ProbeTimeoutOptions {
   /** Called only if etcd is declared, because a backup needs it. */
   readonly chooseBackup?: () => Promise<BackupChoice>;
   /** If false, etcd is not declared. */
@@ -124,7 +126,8 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
 }
 
 export async function observeNamedNodes(options: CaptureOptions): Promise<DiscoveredControlPlane> {
-  const nodes = await nodesOf(options, { knownNames: declaredMasters(options) });
+  const named = await nodesOf(options, { knownNames: declaredMasters(options) });
+  const nodes = overrideProbeTimeout(named, options.probeTimeout);
   const log = (line: string) => void process.stderr.write(`${line}\n`);
   return observeOnceStarted(() => observeUndeclaredNodes(nodes), systemClock(), log);
 }

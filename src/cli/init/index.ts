@@ -16,6 +16,7 @@ import { markProjectless } from "../error-hint";
 import { acceptOption } from "../options/accept";
 import { withFoundationOptions } from "../options/foundation";
 import { withNodes } from "../options/nodes";
+import { probeTimeoutOption } from "../options/probe-timeout";
 import { type BackupChoice, type BackupOptions, backupOfFlags, offerBackup, withBackupOptions } from "./backup";
 
 interface InitOptions extends Omit<CaptureOptions, "cwd">, BackupOptions {
@@ -34,6 +35,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--no-certificates", "do not declare certificate renewal");
   withBackupOptions(command)
     .addOption(acceptOption())
+    .addOption(probeTimeoutOption())
     .addHelpText(
       "after",
       "\nPrompts for the nodes if you specify none, for a backup policy, and for the facts about a Cloud Foundry that its director does not show.\nNothing is changed on the nodes. A broken cluster is adopted as it is found, and its nodes are marked as unverified." +

@@ -7,6 +7,7 @@ import { listAdoptedFiles } from "../../../control-plane/capture/files";
 import { findVerifiedNodes } from "../../../control-plane/capture/verified";
 import { findWarnings } from "../../../control-plane/capture/warnings";
 import { observeAll } from "../../../control-plane/converge/round";
+import { overrideProbeTimeout } from "../../../control-plane/declaration";
 import { listLeftOutFiles } from "../../../control-plane/discover/left-out-files";
 import { advice, allWorded, quorate } from "../../../core/advice";
 import { acceptedField, unusedIdNotes } from "../../../core/consent/ids";
@@ -43,6 +44,7 @@ import {
   typedLocation,
 } from "../../context";
 import type { AcceptOptions } from "../../options/accept";
+import type { ProbeTimeoutOptions } from "../../options/probe-timeout";
 import { captureAdoption } from "./adoption";
 import {
   countFileChanges,
@@ -54,7 +56,7 @@ import {
   verdictOf,
 } from "./text";
 
-export interface UpdateOptions extends LocationOptions, AcceptOptions {
+export interface UpdateOptions extends LocationOptions, AcceptOptions, ProbeTimeoutOptions {
   /** If false, only the manifests are updated. */
   readonly files?: boolean;
   readonly previewOnly?: boolean;
@@ -166,9 +168,8 @@ async function compare(
   const withFiles = options.files !== false;
   const stored = withFiles ? await openNodeFiles(locate(context, options), stack, resource) : undefined;
   const wish = { withClues: true, ...preflightSections(), withFileSearch: stored !== undefined };
-  const observations = await withNodes(openNodes, controlPlane, { log }, ({ nodes }) =>
-    observeAll(controlPlane, nodes, wish),
-  );
+  const probed = overrideProbeTimeout(controlPlane, options.probeTimeout);
+  const observations = await withNodes(openNodes, probed, { log }, ({ nodes }) => observeAll(probed, nodes, wish));
   const adoption = captureAdoption(controlPlane, observations, history(), {
     ids: options.accept ?? [],
     stack: stack.name,
