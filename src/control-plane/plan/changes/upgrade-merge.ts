@@ -9,6 +9,7 @@ import type { LastApplied } from "../../../nodes/live-change";
 import { podChanges } from "../../../nodes/plan/drift";
 import { repairPod } from "../differences/partial-repair";
 import { valuesOf } from "../differences/setting";
+import { kubeadmValues } from "./kubeadm-values";
 import { appliedVersion } from "./last-applied";
 import { mainContainer, manifestPod, type PodContainer } from "./live-pod";
 
@@ -18,18 +19,6 @@ const retiredByKubeadm = [
   ...["--experimental-initial-corrupt-check", "--experimental-watch-progress-notify-interval"],
   ...["etc-pki", "flexvolume-dir"],
 ];
-
-/** The flags that sites often change, with the value that kubeadm gives them. */
-const kubeadmValues: Readonly<Record<string, string>> = {
-  "--allow-privileged": "true",
-  "--authorization-mode": "Node,RBAC",
-  "--bind-address": "127.0.0.1",
-  "--controllers": "*,bootstrapsigner,tokencleaner",
-  "--enable-admission-plugins": "NodeRestriction",
-  "--listen-metrics-urls": "http://127.0.0.1:2381",
-  "--service-account-issuer": "https://kubernetes.default.svc.cluster.local",
-  "--snapshot-count": "10000",
-};
 
 /** Checks whether the live Pod has a newer version than the declared one. */
 export function isUpgraded(live: JsonObject, declared: JsonObject, pod: string): boolean {
