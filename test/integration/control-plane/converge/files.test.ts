@@ -2,11 +2,14 @@
 
 import { expect } from "chai";
 import type { NodeAccess } from "../../../../src/control-plane/node-access";
+import { fileNodes } from "../../../../src/control-plane/plan/files/components";
+import { planLoads } from "../../../../src/control-plane/plan/files/loads";
 import { renderDrift, renderStepLine } from "../../../../src/control-plane/text/plan-text";
 import { observedFile } from "../../../../src/nodes/files/readers";
 import { seen } from "../../../../src/nodes/observation";
 import { diskOf, withDisk } from "../../../../src/nodes/world/disk";
 import type { Fault } from "../../../../src/simulator";
+import { observeNode } from "../../../../src/simulator";
 import { kubeadmPaths } from "../../../../src/simulator/kubeadm-files";
 import { FileCluster } from "../../../control-plane/converge/file-cluster";
 import { expectWording } from "../../../wording";
@@ -97,6 +100,16 @@ describe("repairing files", function () {
     expect(steps.slice(0, 2)).to.deep.equal(["cp-0 writeFile policy.yaml", "cp-0 restartService kubelet"]);
     expect(plan.drifts).to.deep.equal([]);
     expect(seconds).to.be.below(100);
+  });
+
+  it("does not restart the kubelet for the back-off of a pod whose manifest was written", () => {
+    const { world, controlPlane } = new FileCluster(1).suffer([removed(auditPolicy), restarted("kube-apiserver")], 700);
+    const [at] = fileNodes(controlPlane, [observeNode(world, "cp-0", controlPlane)], () => []);
+    const readers = ["kube-apiserver"];
+    const loadsOf = (path) =>
+      planLoads(at, [{ path, readers, restart: readers, writtenAtSeconds: at.nowSeconds }]).map(({ kind }) => kind);
+    expect(loadsOf(auditPolicy)).to.deep.equal(["restartService"]);
+    expect(loadsOf("/etc/kubernetes/manifests/kube-apiserver.yaml")).to.deep.equal([]);
   });
 
   it("brings back a cluster that has lost the file on every node", async () => {
