@@ -64,6 +64,10 @@ export const storageFields = {
     .describe(
       "Unused member directories in or next to the data directory, such as member.bak, or named by etcd's definition. Absent: none.",
     ),
+  abandonedAtSeconds: z
+    .number()
+    .optional()
+    .describe("When etcd last wrote to another directory, if a running member without peers lacks those writes."),
   archives: z
     .array(z.object({ path: z.string(), writtenAtSeconds: z.number(), clusterId: z.string() }))
     .optional()

@@ -47,7 +47,7 @@ type OtherDrift = { readonly node: string } & (
       readonly kubeconfig: string;
       readonly detail: string;
     }
-  /** The component has run since before this run's restore. */
+  /** The component has run since before etcd's data was replaced. */
   | { readonly kind: "restore-not-loaded"; readonly component: string }
   | { readonly kind: "node-unregistered"; readonly reason: string }
   | { readonly kind: "service-not-running"; readonly service: string; readonly state: string; readonly detail: string }

@@ -141,9 +141,10 @@ function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextS
       return `if the new ${drift.path} is correct, stop the containers of ${drift.pod} with \`crictl stop ID\`; the kubelet starts new ones`;
     case "node-unregistered":
       return "read the kubelet's log: `journalctl -u kubelet`";
+    case "restore-not-loaded":
+      return advice`run ${quorate("up")}, which restarts ${drift.component}`;
     case "api-check-failed":
     case "credentials-not-loaded":
-    case "restore-not-loaded":
       return advice`run ${quorate("doctor")} again in a minute; if the check still fails, read the component's log on the node`;
     case "certificate":
       if (nodes[drift.node]?.files?.[drift.path] !== undefined)

@@ -113,6 +113,8 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       isLogPurged: valuesOf(records, "wal-purged").length > 0 || undefined,
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
       others: parseOtherData(records, identity),
+      abandonedAtSeconds:
+        Math.max(0, ...valuesOf(records, "abandoned").map(([time]) => positive(time) ?? 0)) || undefined,
       archives: parseArchives(records, textsAt("quarantined")),
       emptyPaths: textsAt("no-data").length === 0 ? undefined : [...textsAt("no-data")],
       divergedPaths: textsAt("diverged-data").length === 0 ? undefined : [...textsAt("diverged-data")],

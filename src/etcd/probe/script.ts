@@ -45,6 +45,7 @@ export function etcdSections(controlPlane: EtcdControlPlane, node: string, timeo
     separateWal: etcdWalDirectory(controlPlane, node) ?? "",
     smallDatabaseBytes,
     isMember: member !== undefined,
+    isLoneMember: Object.keys(controlPlane.etcd?.members ?? {}).length === 1,
     ...member,
   };
   const sections: readonly EtcdProbeSection[] = member === undefined ? ["data"] : etcdProbeSections;

@@ -35,12 +35,15 @@ export function diffApi(observed: ObservedNode): readonly NodeDrift[] {
   ];
 }
 
-/** Plans a restart for each declared component that has not loaded its credentials. */
+/** Plans a restart for each declared component that has not loaded its credentials, or etcd's present data. */
 export function planClientRestarts(declared: NodeDeclaration, drifts: readonly NodeDrift[]): readonly NodeStep[] {
   return drifts.flatMap((drift): readonly NodeStep[] => {
-    if (drift.kind !== "credentials-not-loaded") return [];
+    if (drift.kind !== "credentials-not-loaded" && drift.kind !== "restore-not-loaded") return [];
     const { node, component } = drift;
-    const reason = `${component} has not loaded the new credentials in ${drift.kubeconfig}`;
+    const reason =
+      drift.kind === "restore-not-loaded"
+        ? `${component} has cached objects that etcd no longer has`
+        : `${component} has not loaded the new credentials in ${drift.kubeconfig}`;
     return restartClient(declared, node, component, reason);
   });
 }

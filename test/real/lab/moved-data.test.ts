@@ -70,6 +70,31 @@ describe("a stopped kubeadm node whose etcd manifest names another directory", f
     await lab.kubectl("get configmap after-the-copy");
   });
 
+  it("restarts the API server that has cached the other data, after etcd alone was switched back by hand", async () => {
+    const switchEtcd = (from, to) =>
+      shell(`old=$(pidof etcd); sed -i 's#path: ${from}$#path: ${to}#' $manifests/etcd.yaml
+        wait_for 120 test ! -d "/proc/$old"; wait_for 120 pidof etcd`);
+    const cached = () => lab.kubectl("get --raw '/api/v1/namespaces/default/configmaps?resourceVersion=0'");
+    await shell("stop_control_plane; cp -a /var/lib/etcd /var/lib/etcd-old; systemctl start kubelet");
+    await lab.waitHealthy();
+    await lab.kubectl("create configmap only-in-the-declared");
+    expect(await cluster.expect(0, "up", "--yes"), "a copy is no reason").not.to.contain("restart");
+    await shell(`stop_control_plane\n${mount("/var/lib/etcd-old")}\nsystemctl start kubelet`);
+    await lab.waitHealthy();
+    await shell('for i in $(seq 50); do kubectl annotate --overwrite namespace default "write=$i"; done');
+    await switchEtcd("/var/lib/etcd-old", "/var/lib/etcd");
+    await waitUntil("etcd serves", () => lab.kubectl("get configmap only-in-the-declared"), { deadlineMs: 120_000 });
+    expect(await cached()).not.to.contain("only-in-the-declared");
+
+    expect(await cluster.expect(2, "doctor")).to.contain(
+      "kube-apiserver has run since before etcd's data was replaced",
+    );
+    await cluster.expect(0, "up", "--yes");
+    expect(await cached()).to.contain("only-in-the-declared");
+    await cluster.expect(0, "preview", "--expect-no-changes");
+    await shell("rm -r /var/lib/etcd-old");
+  });
+
   it("starts on the moved data, not on the old copy, and is in sync after the printed commands", async () => {
     await shell(`stop_control_plane
       mkdir -p /data

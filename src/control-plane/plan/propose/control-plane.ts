@@ -45,6 +45,7 @@ import { revivesKubelet } from "./harmless-steps";
 import { checkMemberUnit } from "./member-unit";
 import { admitSteps } from "./node-steps";
 import { retiredClientNotes, withoutRetired } from "./retirement";
+import { findStaleCaches } from "./stale-caches";
 import { undeclaredEtcdNotes } from "./undeclared-etcd";
 import { unsafeStartBlockers, withUnsafeStarts } from "./unsafe-starts";
 
@@ -184,7 +185,8 @@ function planOne(
   const isCovered = guard?.covers(name) === true;
   const renewals = renewal?.steps ?? [];
   const { writes = [], loads = [], endings = [], pending = [], notes = [] } = files ?? {};
-  const clientRestarts = planClientRestarts(declared, drifts);
+  const caches = findStaleCaches(controlPlane, observation, guard?.plan.assessment);
+  const clientRestarts = planClientRestarts(declared, [...drifts, ...caches]);
   const pause = isCovered
     ? { canBootEtcd: true, blockers: [] }
     : checkEtcdBoot(observation, declared, drifts, [...writes, ...loads, ...renewals, ...clientRestarts]);
@@ -221,7 +223,7 @@ function planOne(
   return {
     node: name,
     admit: (more) => (pause.canBootEtcd ? admitSteps(more, facts).steps.map(guarded) : []),
-    drifts: [...(renewal?.drifts ?? []), ...drifts, ...pending, ...(mounts?.drifts ?? [])],
+    drifts: [...(renewal?.drifts ?? []), ...drifts, ...caches, ...pending, ...(mounts?.drifts ?? [])],
     steps,
     blockers: [...blockers, ...(renewal?.blockers ?? []), ...(mounts?.blockers ?? []), ...allowed.blockers],
     problems: failingPods(controlPlane, declared, observation, steps),
@@ -231,6 +233,7 @@ function planOne(
       ...noteOtherWriters(observation, declared),
       ...noteLabels(observation, declared),
       ...unitNotes,
+      ...allowed.notes,
       ...notes,
     ],
   };

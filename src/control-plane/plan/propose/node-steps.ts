@@ -6,7 +6,7 @@ import { isEtcdPod } from "../../../nodes/etcd/pod";
 import { valueIn } from "../../../nodes/observation";
 import { canBootEtcdMember } from "../../../nodes/plan/steps";
 import type { NodeStep } from "../../../nodes/steps";
-import type { Blocker } from "../../control-plane-plan";
+import type { Blocker, Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
 import { findUnsafeSteps, type NodeHazardFacts } from "./unsafe-steps";
 
@@ -20,8 +20,8 @@ interface NodeFacts extends NodeHazardFacts {
 export function admitSteps(
   proposed: readonly NodeStep[],
   facts: NodeFacts,
-): { readonly steps: readonly NodeStep[]; readonly blockers: readonly Blocker[] } {
-  const nothing = { steps: [], blockers: [] };
+): Pick<Plan, "blockers" | "notes"> & { readonly steps: readonly NodeStep[] } {
+  const nothing = { steps: [], blockers: [], notes: [] };
   // guard: hold-locked-node
   if (valueIn(facts.observation.host)?.lock !== undefined) return nothing;
   // guard: hold-unverified-machine
@@ -33,7 +33,7 @@ export function admitSteps(
   );
   const unsafe = findUnsafeSteps(own, facts);
   const safe = without(own, unsafe.steps);
-  return { steps: without(safe, secondStarts(safe)), blockers: unsafe.blockers ?? [] };
+  return { steps: without(safe, secondStarts(safe)), blockers: unsafe.blockers ?? [], notes: unsafe.notes ?? [] };
 }
 
 function without(steps: readonly NodeStep[], held: readonly Step[]): readonly NodeStep[] {

@@ -3,6 +3,7 @@
 
 import { advice, quorate } from "../../../core/advice";
 import type { Disturbance } from "../../../core/disturbance";
+import { type Finding, note } from "../../../core/finding";
 import { withoutUnitSuffix } from "../../../nodes/files/readers";
 import { type ObservedNode, valueIn } from "../../../nodes/observation";
 import type { NodeStep } from "../../../nodes/steps";
@@ -43,7 +44,16 @@ export function findUnsafeSteps(steps: readonly NodeStep[], facts: NodeHazardFac
   return {
     steps: [...held, ...waits, ...later],
     blockers: distinctBlockers(refused.flatMap(({ blockers }) => blockers)),
+    notes: starts.flatMap((step) => noteWaitingRenewal(step, facts)),
   };
+}
+
+/** The refusal is about a file, and nothing else connects it with the certificates. */
+function noteWaitingRenewal(step: NodeStep, { keptRunning }: NodeHazardFacts): readonly Finding[] {
+  if (step.kind !== "renewCertificates") return [];
+  const reader = disturbancesOf(step).find(({ subject }) => keptRunning.includes(withoutUnitSuffix(subject)))?.subject;
+  const cause = `the certificates are not renewed yet: that restarts ${reader}, whose changed files must be settled first`;
+  return reader === undefined ? [] : [note("renewal-waits", step.node, cause, { about: reader })];
 }
 
 function isUnsafeStart({ kind, subject }: Disturbance, step: NodeStep, facts: NodeHazardFacts): boolean {

@@ -102,7 +102,7 @@ export function driftFinding(drift: Drift, changesMax = 5): Finding {
         evidence: drift.detail,
       });
     case "restore-not-loaded":
-      return finding(`${drift.component} has run since before the restore`, { about: drift.component });
+      return finding(`${drift.component} has run since before etcd's data was replaced`, { about: drift.component });
     case "node-unregistered":
       return finding(drift.reason, { about: "kubelet" });
     case "etcd-member":

@@ -16,6 +16,8 @@ type Remedy = Pick<Blocker, "nextStep" | "nextActions">;
 /** While a node has one of these refusals, a renewal there is impossible or would use the wrong CA. */
 const renewalObstacles = [...keyCodes, "certificates-clock", "certificates-not-signable"];
 
+const forkCodes = ["etcd-forked", "etcd-revision-went-back"];
+
 /** The kinds of finding whose remedy is a new certificate. */
 const certificateSymptoms = [
   "certificate",
@@ -48,7 +50,7 @@ const dataSymptoms = [
 export function reconcileRemedies(plan: Plan, facts: Facts): Plan {
   if (plan.blockers.length === 0) return plan;
   const explained = plan.blockers.map((blocker) =>
-    withRemedy(blocker, sudoRemedy(blocker, facts) ?? startRemedy(blocker, plan, facts)),
+    withRemedy(blocker, sudoRemedy(blocker, facts) ?? startRemedy(blocker, plan, facts) ?? forkRemedy(blocker, plan)),
   );
   const ordered = orderDataAndKeys(explained, facts);
   return { ...plan, blockers: ordered.map((blocker) => withRemedy(blocker, renewalRemedy(blocker, ordered))) };
@@ -107,6 +109,13 @@ function startRemedy({ reason }: Blocker, { etcd, obstacles = [] }: Plan, { obse
     nextStep: advice`first let etcd start on ${first.where}: ${first.nextStep}`,
     nextActions: [{ kind: "fix-node", node: first.where, problem: "settings" }],
   };
+}
+
+/** What etcd's manifest should say depends on which data stays. */
+function forkRemedy({ reason, where }: Blocker, { blockers }: Plan): Remedy | undefined {
+  if (reason !== "etcd-downgrade" && reason !== "etcd-data-moved") return undefined;
+  const fork = blockers.find((other) => other.where === where && forkCodes.includes(other.reason));
+  return fork && waitFor(fork);
 }
 
 function findRenewalObstacle(node: string, blockers: readonly Blocker[]): Blocker | undefined {

@@ -163,6 +163,15 @@ describe("a change that was never captured", function () {
     await expectAsks(site);
   });
 
+  it("says that a renewal waits, if its restart would load a setting that needs consent", async () => {
+    const site = await Site.withFiles(1);
+    site.inject(write(kubeletConfiguration, `${textOf(site, kubeletConfiguration)}podPidsLimit: 4096\n`));
+    site.inject({ kind: "certificate-expired", node, path: "/var/lib/kubelet/pki/kubelet-client-current.pem" });
+    const { plan, applied } = await site.up();
+    expect([applied, reasonsOf(plan)]).to.deep.equal([[], ["revert-needs-consent"]]);
+    expect(plan.notes.map(({ kind }) => kind)).to.include("renewal-waits");
+  });
+
   it("is neither captured nor offered for capture while its pod holds no lease", async () => {
     const site = await Site.adopted(1);
     editPod(site, node, (own) => Object.assign(own, { env: [{ name: "A", value: "b" }] }), "kube-scheduler");

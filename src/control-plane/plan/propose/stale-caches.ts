@@ -1,0 +1,27 @@
+// Finds the components that have cached other data than a lone etcd member now serves. For example, an operator has switched etcd to
+// another directory, or has restored a snapshot by hand. An API server that kept running answers lists from the old data.
+
+import type { EtcdAssessment } from "../../../etcd/assessment";
+import { leaderElectedPods } from "../../../nodes/api/checks";
+import type { NodeDrift } from "../../../nodes/drift";
+import { readerStart } from "../../../nodes/files/readers";
+import { type ObservedNode, valueIn } from "../../../nodes/observation";
+import type { ControlPlaneDeclaration } from "../../declaration";
+
+/** The API server comes first, because the others fill their caches from it. */
+const cachingComponents = ["kube-apiserver", ...leaderElectedPods, "kubelet"];
+
+/** Returns nothing until etcd's data is verified: next to an emptied etcd, the old caches keep the workers' pods running. */
+export function findStaleCaches(
+  { etcd }: ControlPlaneDeclaration,
+  node: ObservedNode,
+  assessment: EtcdAssessment | undefined,
+): readonly NodeDrift[] {
+  const leftAt = valueIn(node.etcd)?.data.abandonedAtSeconds;
+  // A declared restore orders its own restarts.
+  if (leftAt === undefined || etcd?.restore !== undefined) return [];
+  // guard: drop-caches-of-lost-data
+  if (assessment?.clusterState.kind !== "healthy") return [];
+  const stale = cachingComponents.filter((component) => (readerStart(node, component) ?? leftAt) < leftAt);
+  return stale.map((component) => ({ kind: "restore-not-loaded", node: node.node, component }));
+}

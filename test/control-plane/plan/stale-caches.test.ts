@@ -1,0 +1,46 @@
+// A lone etcd member was switched to other data while Kubernetes' components kept running.
+
+import { expect } from "chai";
+import { planOnce } from "../../../src/control-plane/plan/planner";
+import { reconcileRemedies } from "../../../src/control-plane/plan/report/remedies";
+import { readerStart } from "../../../src/nodes/files/readers";
+import { observeNode } from "../../../src/simulator";
+import { Site } from "./changes/site";
+
+describe("a lone member that has left writes behind in another directory", () => {
+  let site: Site;
+  before(async () => {
+    site = await Site.adopted(1);
+  });
+
+  function plan(secondsAfterStart: number, recorded = {}) {
+    const observed = structuredClone(observeNode(site.world, "cp-0", site.controlPlane));
+    observed.etcd.value.data.abandonedAtSeconds = readerStart(observed, "kube-apiserver") + secondsAfterStart;
+    const history = { ...site.recorded, ...recorded, backups: [] };
+    return planOnce({ controlPlane: site.controlPlane, observations: [observed], history });
+  }
+
+  it("has the components restarted that ran during those writes, the API server first", () => {
+    const { steps, blockers } = plan(600);
+    expect([steps.map(({ pod, service }) => pod ?? service), blockers]).to.deep.equal([
+      ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet"],
+      [],
+    ]);
+    expect(plan(-600).drifts).to.deep.equal([]);
+  });
+
+  it("leaves them alone while its own data is in doubt [guard: drop-caches-of-lost-data]", () => {
+    const { steps, drifts, blockers } = plan(600, { lastRevision: 10_000_000 });
+    expect(blockers).not.to.deep.equal([]);
+    expect([steps, drifts.filter(({ kind }) => kind === "restore-not-loaded")]).to.deep.equal([[], []]);
+  });
+
+  it("gets no advice on etcd's manifest until that doubt is resolved", () => {
+    const forked = plan(600, { lastRevision: 10_000_000 });
+    const [fork] = forked.blockers;
+    const downgrade = { reason: "etcd-downgrade", where: "cp-0", message: "", nextStep: "capture" };
+    const facts = { controlPlane: site.controlPlane, observations: [] };
+    const { blockers } = reconcileRemedies({ ...forked, blockers: [downgrade, fork] }, facts);
+    expect(blockers[0].nextStep).to.equal(`resolve ${fork.reason} first`);
+  });
+});
