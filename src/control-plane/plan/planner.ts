@@ -74,7 +74,9 @@ export interface PlannerOptions
   extends Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "isUndo" | "request" | "audience"> {
   readonly recorded: RecordedState;
   /** Called for every plan, because a step may have just stored a snapshot. */
-  readonly listSnapshots: () => StoredSnapshots & Pick<History, "backupKeys" | "backupFiles">;
+  readonly listSnapshots: (
+    observations: readonly NodeObservation[],
+  ) => StoredSnapshots & Pick<History, "backupKeys" | "backupFiles">;
   readonly agreement?: Agreement | undefined;
   /** Receives the steps that the preview did not show. */
   readonly onUnshownSteps?: (steps: readonly string[]) => void;
@@ -120,7 +122,7 @@ export class Planner {
   /** Returns the input of the next plan for these observations. */
   inputFor(observations: readonly NodeObservation[]): PlannerInput {
     const { controlPlane, onlyNodes, declares, request, listSnapshots } = this.options;
-    const history = { ...this.memory.recorded, ...listSnapshots() };
+    const history = { ...this.memory.recorded, ...listSnapshots(observations) };
     return { controlPlane, observations, history, onlyNodes, declares, ...knownFields({ request }) };
   }
 

@@ -1,9 +1,10 @@
-// Gives the planner the newest state in the backup policy's store, which it needs only when no member serves. No key is needed.
+// Gives the planner the newest state in the backup policy's store. No key is needed.
 
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { isRecoveryError } from "../../core/errors";
-import { type EtcdHistory, observedViews } from "../../etcd/assessment";
+import type { EtcdHistory } from "../../etcd/assessment";
 import { viewOf } from "../../etcd/plan/assess/views";
+import { needsStoredState } from "../../etcd/plan/restore/newest-stored";
 import type { NodeObservation } from "../../nodes/observation";
 
 /** A restore from a survivor needs consent without the answer, so it waits longer than advice does. */
@@ -21,8 +22,7 @@ export class NewestStoredSearch {
   /** Reads the store once. A store that fails leaves its newest state unknown, and holds up no repair. */
   async update(observations: readonly NodeObservation[]): Promise<void> {
     const { backupPolicy, etcd } = this.controlPlane;
-    const isServing = observedViews(observations.map(viewOf)).some(({ etcd }) => etcd.read.kind === "seen");
-    if (backupPolicy === undefined || isServing || this.hasSearched) return;
+    if (backupPolicy === undefined || this.hasSearched || !needsStoredState(etcd, observations.map(viewOf))) return;
     this.hasSearched = true;
     // Loaded lazily: most runs have a quorum.
     const { openStore } =

@@ -10,8 +10,9 @@ import type { History, RecordedState } from "../../control-plane/plan/history";
 import { Planner, type PlannerInput, type PlannerParts } from "../../control-plane/plan/planner";
 import type { Clock } from "../../core/clock";
 import type { Risk } from "../../core/consent/risk";
+import { viewOf } from "../../etcd/plan/assess/views";
+import { needsStoredState } from "../../etcd/plan/restore/newest-stored";
 import type { applyEtcdEffect } from "../../etcd/simulated/etcd-effects";
-import { hasQuorum } from "../../etcd/world/raft";
 import type { NodeObservation } from "../../nodes/observation";
 import { nodeSeconds } from "../../nodes/world/disk";
 import { remainingFiles } from "../backup-files";
@@ -95,11 +96,11 @@ function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache
     declares,
     request,
     recorded,
-    listSnapshots: () => ({
+    listSnapshots: (observations) => ({
       backups: readWorld().etcd?.backups.filter(({ file }) => !file.startsWith(`${storeDirectory}/`)) ?? [],
       variants: readWorld().etcd?.variants,
       ...listBackupKeys(readWorld()),
-      ...newestStoredIn(readWorld()),
+      ...(needsStoredState(controlPlane.etcd, observations.map(viewOf)) && newestStoredIn(readWorld())),
       ...(compareFiles ? { backupFiles: compareFiles(readWorld()) } : remainingFiles(readWorld(), backupFiles)),
     }),
     parts: { planner, planEtcd, skipsGate, rehearsed: accepts },
@@ -107,10 +108,8 @@ function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache
   });
 }
 
-/** A real run reads the backup store only if no member serves. */
-function newestStoredIn({ etcd, backups: [newest] = [] }: World): Pick<History, "newestStored"> {
-  if (etcd === undefined || newest === undefined || Object.keys(etcd.groups).some((key) => hasQuorum(etcd, key)))
-    return {};
+function newestStoredIn({ backups: [newest] = [] }: World): Pick<History, "newestStored"> {
+  if (newest === undefined) return {};
   const { clusterId, identity, revision, takenAt } = newest.record;
   const known = { clusterId, kubeSystem: identity?.kubeSystem };
   return { newestStored: { identity: known, revision, takenAtSeconds: Date.parse(takenAt) / 1000 } };

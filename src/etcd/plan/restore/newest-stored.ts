@@ -3,7 +3,10 @@
 
 import { type Advice, advice, commandFor } from "../../../core/advice";
 import { type NextAction, restoreNewestBackup } from "../../../core/next-action";
+import { type EtcdNodeView, observedViews } from "../../assessment";
+import type { EtcdDeclaration } from "../../declaration";
 import { ownershipOf } from "../../identity";
+import { revisionHeldBy } from "../../observation";
 import type { EtcdPlanInput } from "../../planning";
 import type { StoredState } from "../../source-comparison";
 import { ownIdentity } from "../assess/own-identity";
@@ -11,6 +14,21 @@ import type { RestoreSource } from "./sources";
 
 /** Names the store where a message names a node. */
 export const backupStore = "the backup store";
+
+/**
+ * Checks whether a plan must know the store's newest state. Reading it takes time, so a cluster that serves is repaired without it. But
+ * the member that serves may have been emptied, while a survivor has the cluster's data.
+ */
+export function needsStoredState(etcd: EtcdDeclaration | undefined, views: readonly EtcdNodeView[]): boolean {
+  const members = observedViews(views).map((view) => view.etcd);
+  const newestOf = (isServing: boolean): number =>
+    Math.max(
+      -1,
+      ...members.filter(({ read }) => (read.kind === "seen") === isServing).map((own) => revisionHeldBy(own) ?? 0),
+    );
+  const isRestoring = etcd?.restore?.source.kind === "survivor" && members.some(({ read }) => read.kind !== "seen");
+  return isRestoring || newestOf(true) < Math.max(0, newestOf(false));
+}
 
 /** Returns the store's newest state, unless it is unknown or another cluster's. */
 export function ownStoredState(input: EtcdPlanInput): StoredState | undefined {
