@@ -35,7 +35,7 @@ export const tiers = [
     needs: "kubeadm, PKS and systemd hosts in namespaces, and root; builds Kubernetes",
     jobs: 1,
   },
-  { name: "ansible", needs: "Ansible in a virtual environment, and the lab's hosts", jobs: 1 },
+  { name: "ansible", needs: "the Python of .python-version for Ansible, and the lab's hosts", jobs: 1 },
   { name: "browser", needs: "Chromium; installs it as root", jobs: 1 },
   { name: "clis", needs: "a pulumi or a bosh CLI on PATH; installs neither", jobs: 1 },
 ] as const satisfies readonly Tier[];

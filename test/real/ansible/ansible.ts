@@ -15,6 +15,9 @@ export const kubesprayTags: Readonly<Record<string, string>> = { "2.18": "v2.31.
 
 const ansibleVersion = process.env.QUORATE_TEST_ANSIBLE ?? "2.18";
 
+/** ansible-core 2.19 does not start on Python 3.15: it patches a function that `dataclasses` no longer has. */
+const pythonVersion = readFileSync(join(__dirname, "../../../.python-version"), "utf8").trim();
+
 /** Returns the kubespray release that matches this run's ansible-core. */
 export function kubesprayTag(): string {
   const tag = kubesprayTags[ansibleVersion];
@@ -56,14 +59,14 @@ export async function kubesprayTools(): Promise<KubesprayTools> {
 
 async function install(name: string, packages: readonly string[]): Promise<AnsibleTools> {
   const cache = join(process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "quorate");
-  const folder = join(cache, name);
+  const folder = join(cache, `${name}-python-${pythonVersion}`);
   const mark = join(folder, "complete");
   try {
     if (!existsSync(mark)) {
       mkdirSync(cache, { recursive: true });
       // A virtual environment cannot be moved into place, so delete any incomplete one.
       rmSync(folder, { recursive: true, force: true });
-      await run("python3", ["-m", "venv", folder]);
+      await run(`python${pythonVersion}`, ["-m", "venv", folder]);
       const options = ["install", "--quiet", "--disable-pip-version-check"];
       await run(join(folder, "bin", "pip"), [...options, ...packages], { timeout: 400_000 });
       writeFileSync(join(folder, "ansible.cfg"), "[defaults]\n");
