@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { stringify } from "yaml";
 import { kindOf } from "../../bosh/step";
 import { renderBoshStep } from "../../bosh/text/step-command";
@@ -108,8 +109,10 @@ function show(context: CommandContext, summaries: readonly RehearsalSummary[], o
  */
 export async function exploreRuns(context: CommandContext, options: RehearseOptions): Promise<number> {
   const { seed = "quorate", runs = 0, episodes: episodeCount = runs } = options;
-  const progress = (what: string) => (run: number) => {
+  const progress = (what: string) => async (run: number) => {
     if (process.stderr.isTTY && options.json !== true) writeControls(process.stderr, `\r${what} ${run + 1}\u001b[K`);
+    // The simulator never waits for I/O, so Node.js would not handle ^C before the last run has ended.
+    await setImmediate();
   };
   const rehearsals = await explore({ seed, runs, onRun: progress("run") });
   const deployments = await exploreDirectors({ seed, runs, onRun: progress("deployment") });

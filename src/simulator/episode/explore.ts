@@ -32,7 +32,7 @@ export interface EpisodeExploration {
 export interface EpisodeOptions {
   readonly seed: string;
   readonly runs: number;
-  readonly onRun?: (run: number) => void;
+  readonly onRun?: (run: number) => Promise<void>;
   readonly parts?: EpisodeParts;
   /** Stops after the first episode for which this returns true. Disables shrinking. */
   readonly until?: (played: PlayedEpisode) => boolean;
@@ -84,7 +84,7 @@ export async function exploreEpisodes({
       failures.push(until === undefined ? await shrink({ episode, played }, parts) : { episode, played });
     else if (played.isHealthy) healthy += 1;
     else withoutData += 1;
-    onRun?.(run);
+    await onRun?.(run);
     if (until?.(played) === true) break;
   }
   return { runs, healthy, withoutData, coverage, failures };

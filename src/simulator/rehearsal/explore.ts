@@ -34,7 +34,7 @@ export interface ExploreOptions {
   readonly runs: number;
   /** The maximum number of cases per run. Default: 40. */
   readonly casesMax?: number;
-  readonly onRun?: (run: number) => void;
+  readonly onRun?: (run: number) => Promise<void>;
   /** Replacements for testing. Default: the real implementations. */
   readonly parts?: PartsUnderTest;
   /** Stops the exploration after the first run for which it returns true. Also disables shrinking. */
@@ -62,7 +62,7 @@ export async function explore(options: ExploreOptions): Promise<Exploration> {
     coverage.add(rehearsal);
     const found = { scenario, rehearsal, kinds };
     if (rehearsal.failures.length > 0) failures.push(options.until === undefined ? await shrink(found, limits) : found);
-    options.onRun?.(run);
+    await options.onRun?.(run);
     if (options.until?.(rehearsal) === true) break;
   }
   return { seed: options.seed, runs: options.runs, cases, plans, failures, coverage };

@@ -2,8 +2,10 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { PassThrough } from "node:stream";
 import { expect } from "chai";
 import { createDemoProject } from "../../../src/cli/demo/project";
+import { exploreRuns } from "../../../src/cli/rehearse/run";
 import { createWorldFile } from "../../../src/simulator";
 import { expectLines } from "../../cli/expect-lines";
 import { kubeadmWorld } from "../../simulator/worlds";
@@ -25,6 +27,17 @@ describe("quorate rehearse", function () {
     expectLines(out, /^- .*quorum/);
     expect(out).to.match(/^ {2}\d+ scenarios: refused to continue \(etcd-disk-full\)$/m);
     expect(code).to.equal(0);
+  });
+
+  it("lets the process handle a signal between two episodes", async () => {
+    let turns = 0;
+    let timer = setImmediate(function count() {
+      turns += 1;
+      timer = setImmediate(count);
+    });
+    await exploreRuns({ stdout: new PassThrough(), env: {} }, { episodes: 2 });
+    clearImmediate(timer);
+    expect(turns).to.be.at.least(2);
   });
 
   it("prints the results as JSON", () => {

@@ -94,7 +94,7 @@ export interface DirectorEpisodes {
 export async function exploreDirectorEpisodes(options: {
   readonly seed: string;
   readonly runs: number;
-  readonly onRun?: (run: number) => void;
+  readonly onRun?: (run: number) => Promise<void>;
   readonly planner?: BoshPlanner;
 }): Promise<DirectorEpisodes> {
   const failures: DirectorEpisodes["failures"][number][] = [];
@@ -102,7 +102,7 @@ export async function exploreDirectorEpisodes(options: {
     const episode = drawDirectorEpisode(options.seed, run);
     const played = await playDirectorEpisode(episode, options.planner);
     if (played.violations.length > 0) failures.push({ episode, played });
-    options.onRun?.(run);
+    await options.onRun?.(run);
   }
   return { runs: options.runs, failures };
 }

@@ -41,7 +41,7 @@ export interface DirectorExploration {
 export async function exploreDirectors(options: {
   readonly seed: string;
   readonly runs: number;
-  readonly onRun?: (run: number) => void;
+  readonly onRun?: (run: number) => Promise<void>;
   /** Replacements for testing. Default: the real implementations. */
   readonly parts?: Pick<DirectorSubject, "planner" | "wrapDirector">;
 }): Promise<DirectorExploration> {
@@ -69,7 +69,7 @@ export async function exploreDirectors(options: {
     cases += rehearsal.cases;
     for (const situation of drawn) counts[situation] = (counts[situation] ?? 0) + 1;
     if (rehearsal.failures.length > 0) failures.push({ scenario, rehearsal });
-    options.onRun?.(run);
+    await options.onRun?.(run);
   }
   return { runs, cases, situations: counts, failures };
 }
