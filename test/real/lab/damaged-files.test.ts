@@ -3,6 +3,7 @@
 
 import { join } from "node:path";
 import { expect } from "chai";
+import { acceptWords } from "../../printed-ids";
 import { CountingWriter } from "./counting-writer";
 import { damageAndKill, type damages, printedRestore } from "./damaged-files";
 import { systemdProject } from "./etcd-project";
@@ -129,7 +130,11 @@ describe("members with damaged files under real systemd", function () {
     await Promise.all(lab.hosts.map((host) => host.run(damageAndKill("both files are overwritten"))));
     expect((await project.preview()).output).to.contain("(etcd-quorum-lost)");
     const file = join(node1.diskDirectory, "root/kept.db");
-    expectExit(await project.run("restore", "--stack", project.stack, "--snapshot", file, "--yes"), 0);
+    const restore = (...accept) =>
+      project.run("restore", "--stack", project.stack, "--snapshot", file, "--yes", ...accept);
+    // Without kube-system or a member's data, nothing shows whose snapshot this is.
+    const refusal = expectExit(await restore(), 3);
+    expectExit(await restore(...acceptWords(refusal, "foreign-source")), 0);
     await lab.waitHealthy();
     await writer.expectHeld(lab.etcdctl, lab.hosts);
   });

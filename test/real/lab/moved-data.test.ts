@@ -78,7 +78,7 @@ describe("a stopped kubeadm node whose etcd manifest names another directory", f
     await shell("stop_control_plane; cp -a /var/lib/etcd /var/lib/etcd-old; systemctl start kubelet");
     await lab.waitHealthy();
     await lab.kubectl("create configmap only-in-the-declared");
-    expect(await cluster.expect(0, "up", "--yes"), "a copy is no reason").not.to.contain("restart");
+    expect(await cluster.expect(0, "up", "--yes"), "a copy is no reason").to.contain("nothing was changed");
     await shell(`stop_control_plane\n${mount("/var/lib/etcd-old")}\nsystemctl start kubelet`);
     await lab.waitHealthy();
     await shell('for i in $(seq 50); do kubectl annotate --overwrite namespace default "write=$i"; done');
