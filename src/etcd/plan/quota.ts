@@ -4,12 +4,14 @@
 
 import { quotaOf, usedShareMax } from "../database-size";
 import type { EtcdBlocker } from "../etcd-plan";
+import { isSameId } from "../member-id";
 import { answered, type EtcdStatus } from "../observation";
 import { databaseBytesOn, etcdOf, healthyVoters, type Planning, type QuorumPlanning } from "../planning";
 import { compact } from "../steps/compact";
 import { defragment } from "../steps/defragment";
 import { disarmAlarms } from "../steps/disarm-alarms";
 import { isAtLeast } from "../version";
+import { retiredMembers } from "./assess/retired-state";
 import { databaseSpaceBlocker } from "./disk-space";
 import { isRefused } from "./members/blockers";
 import { comingPodQuota } from "./members/declared-settings";
@@ -62,7 +64,9 @@ function freeSpace(planning: QuorumPlanning): PlanPart {
   const defragmented = voters.filter(({ node }) => mustCompact || isFragmented(planning, node));
   // An unhealthy voter that will be replaced is not defragmented. It would raise the alarm again on the next write, so the alarm is not
   // disarmed yet. If that voter lags, compaction stops at its revision. The later revisions are compacted after it has been removed.
-  const hasUnhealthyVoter = planning.assessment.members.some((member) => member.isCounted && member.state !== "voting");
+  const hasUnhealthyVoter =
+    planning.assessment.members.some((member) => member.isCounted && member.state !== "voting") ||
+    isAlarmOfRetired(planning);
   if (!mustCompact && defragmented.length === 0) {
     const full = hasUnhealthyVoter ? [] : voters.flatMap(({ node }) => stillFull(planning, node) ?? []).slice(0, 1);
     if (hasUnhealthyVoter || full.length > 0) return refuse(...full);
@@ -79,6 +83,14 @@ function freeSpace(planning: QuorumPlanning): PlanPart {
     ...defragmented.map(({ node }) => defragment(planning, node, sizeKnownOnlyAfter(planning, node))),
     ...(hasUnhealthyVoter ? [] : [disarmAlarms(planning, first.node, disarmReason)]),
   ]);
+}
+
+/** A retired member may go on running where it cannot be reached, and so cannot be defragmented. */
+function isAlarmOfRetired(planning: QuorumPlanning): boolean {
+  return retiredMembers(planning).some(
+    ({ entry, assessed }) =>
+      assessed?.state !== "voting" && planning.quorum.alarms.some(({ memberId }) => isSameId(memberId, entry?.id)),
+  );
 }
 
 // Leases and watchers advance the revision slightly even while puts are rejected. To avoid compacting forever, skip the compaction if the
