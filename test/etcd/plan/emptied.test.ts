@@ -265,6 +265,7 @@ describe("a unit that runs etcd in an undeclared directory", () => {
     expect(adviceWith("/var/lib/etcd")).to.contain(
       `sed -i -E 's#path: "?/new/?"?$#path: /var/lib/etcd#' /m/etcd.yaml && pkill -KILL -x 'etcd|kube-(apiserver|`,
     );
+    expect(adviceWith("/new"), "a held manifest").to.equal(adviceWith("/var/lib/etcd"));
     expect(adviceWith("/var/lib")).to.contain("then Kubernetes' components").and.not.to.contain("sed -i");
   });
 

@@ -98,7 +98,9 @@ function adviseWayBack({ input }: Planning, { node, path }: UnusedData): Advice 
   const goal = `set etcd's data directory on ${node} back to ${declared}, and restart etcd and then Kubernetes' components, which have cached the other data`;
   const pod = input.pods[node] ?? {};
   const used = observedViews(input.views).find((view) => view.node === node)?.etcd.settings?.configured?.dataDirectory;
-  const isMounted = objectsAt(pod, "spec", "volumes").some((volume) => textAt(volume, "hostPath", "path") === declared);
+  // While the manifest is held, as after an upgrade, this is the live Pod.
+  const mounted = objectsAt(pod, "spec", "volumes").map((volume) => textAt(volume, "hostPath", "path"));
+  const isMounted = mounted.includes(declared) || mounted.includes(used);
   if (input.views.length > 1 || !isMounted || used === undefined || !/^[\w./-]+$/.test(used + declared))
     return advice`${goal}; then run ${quorate("up")}`;
   const edit = `s#path: "?${used.replaceAll(".", "[.]")}/?"?$#path: ${declared}#`;
