@@ -4,6 +4,7 @@ import { expect } from "chai";
 import { planOnce } from "../../../src/control-plane/plan/planner";
 import { reconcileRemedies } from "../../../src/control-plane/plan/report/remedies";
 import { readerStart } from "../../../src/nodes/files/readers";
+import { containersOf } from "../../../src/nodes/observation";
 import { observeNode } from "../../../src/simulator";
 import { Site } from "./changes/site";
 
@@ -13,8 +14,10 @@ describe("a lone member that has left writes behind in another directory", () =>
     site = await Site.adopted(1);
   });
 
+  /** etcd has started 600 seconds after the API server. */
   function plan(secondsAfterStart: number, recorded = {}) {
     const observed = structuredClone(observeNode(site.world, "cp-0", site.controlPlane));
+    containersOf(observed, "etcd")[0].startedAtSeconds = readerStart(observed, "kube-apiserver") + 600;
     observed.etcd.value.data.abandonedAtSeconds = readerStart(observed, "kube-apiserver") + secondsAfterStart;
     const history = { ...site.recorded, ...recorded, backups: [] };
     return planOnce({ controlPlane: site.controlPlane, observations: [observed], history });
@@ -26,7 +29,10 @@ describe("a lone member that has left writes behind in another directory", () =>
       ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet"],
       [],
     ]);
-    expect(plan(-600).drifts).to.deep.equal([]);
+  });
+
+  it("ignores writes from before the components' start, and from after its own", () => {
+    expect([plan(-600).drifts, plan(601).drifts]).to.deep.equal([[], []]);
   });
 
   it("leaves them alone while its own data is in doubt [guard: drop-caches-of-lost-data]", () => {

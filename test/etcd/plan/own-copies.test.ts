@@ -23,6 +23,7 @@ import {
   nodeNames,
   nowSeconds,
   planInput,
+  stopped,
   wiped,
 } from "./builders";
 
@@ -167,6 +168,18 @@ describe("a source that nothing links to the cluster", () => {
     expect(risksWith({ memberIds }, { sharesHistory: true })).to.deep.equal([]);
     expect(risksWith(own)).to.deep.equal([]);
     expect(risksWith({}, { isUnreadable: true })).to.deep.equal(["foreign-source"]);
+  });
+});
+
+describe("a declared snapshot that cannot be read", () => {
+  it("does not keep stopped members from being started", () => {
+    const restore = { name: "night", source: { kind: "snapshot", file: "/s/cron.db", sha256, revision: 10 } };
+    const sourceComparison = { snapshot: { revision: 10, kubeSystem: {} }, isUnreadable: true, members: {} };
+    const views = healthy.reduce((all, { node }) => change(all, node, stopped), healthy);
+    const { steps } = planEtcd(inputOf(views, { sourceComparison }, { restore }));
+    expect(steps.map(({ kind }) => kind))
+      .to.include("etcdStartMember")
+      .and.not.to.include("etcdArchiveData");
   });
 });
 

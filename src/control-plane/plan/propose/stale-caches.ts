@@ -20,6 +20,8 @@ export function findStaleCaches(
   const leftAt = valueIn(node.etcd)?.data.abandonedAtSeconds;
   // A declared restore orders its own restarts.
   if (leftAt === undefined || etcd?.restore !== undefined) return [];
+  // A directory that was written while this etcd ran was never served, such as the result of a trial `etcdutl snapshot restore`.
+  if (leftAt > (readerStart(node, "etcd") ?? 0)) return [];
   // guard: drop-caches-of-lost-data
   if (assessment?.clusterState.kind !== "healthy") return [];
   const stale = cachingComponents.filter((component) => (readerStart(node, component) ?? leftAt) < leftAt);
