@@ -79,6 +79,11 @@ export class UpgradedLab {
     await host.run(
       `sed 's#server: .*#server: https://${host.address}:6443#' /etc/kubernetes/admin.conf > /root/own.conf`,
     );
+    // kubeadm 1.34 removes this annotation before it writes the file that replaces it, and cannot start again if it is killed in between.
+    const socket = "kubeadm.alpha.kubernetes.io/cri-socket=unix:///run/containerd/containerd.sock";
+    await host.run(
+      `test -e /var/lib/kubelet/instance-config.yaml || kubectl --kubeconfig /root/own.conf annotate --overwrite node ${host.name} ${socket}`,
+    );
     const options = `--skip-phases=${skipped} --kubeconfig /root/own.conf --ignore-preflight-errors=all`;
     const line = `perl /root/stop-at.pl '${moment?.pattern ?? ""}' /root/kubeadm upgrade ${command} ${options}`;
     logCommand(`${host.name}# ${line}\n${await host.run(line, { timeoutMs: 600_000 })}\n\n`);
