@@ -4,7 +4,6 @@ import { expect } from "chai";
 import { chooseCases } from "../../matrix";
 import { runScript } from "./causes/run-script";
 import { configureKubeadm, moments, UpgradedLab } from "./lifelike/kubeadm-upgrade";
-import { logCommand } from "./project";
 import { newerImages } from "./upgrade";
 
 const { preflight, certificates, etcd, apiServer, ...later } = moments;
@@ -64,13 +63,7 @@ describe("a real kubeadm upgrade of one node, which is killed and started again"
     expect(await host().run("cat /etc/kubernetes/manifests/kube-apiserver.yaml")).not.to.match(/encryption|audit/);
     await upgrade.expectLeftAlone(host());
     await upgrade.kill(host());
-    // The load balancer has dropped the only API server. If the controller manager has since given the worker up, its kube-proxy learns
-    // of that as soon as any repair brings the API back, and refuses connections until the kubelet has reported again.
-    const endpoints = await host().run("kubectl --kubeconfig /root/own.conf -n shop get endpointslices -o json");
-    const hasEndpoint = endpoints.includes('"ready": true');
-    logCommand(`# the Service has ${hasEndpoint ? "a" : "no"} ready endpoint before the repair\n`);
-    const recover = () => upgrade.expectRecovery();
-    await (hasEndpoint ? recover() : site.witness.whileServiceMayFail(recover));
+    await upgrade.expectRecovery();
   });
 
   chooseCases("late kubeadm phases", Object.values(later), () => "late").forEach(recoversAt);

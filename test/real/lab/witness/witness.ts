@@ -54,7 +54,6 @@ export class Witness {
   private writes: readonly Write[] = [];
   private writesSent = 0;
   private isServiceDown = false;
-  private mayServiceFail = false;
   private isStopped = false;
 
   private constructor(
@@ -103,14 +102,6 @@ export class Witness {
     await this.stop();
     await action();
     this.record();
-  }
-
-  /** Allows an outage of the Service during an action. The check still fails while the Service is down. */
-  async whileServiceMayFail(action: () => Promise<void>): Promise<void> {
-    this.mayServiceFail = true;
-    await action().finally(() => {
-      this.mayServiceFail = false;
-    });
   }
 
   /** Allows the loss of the writes from this time until now. Call it after a restore to that time. Returns their number. */
@@ -214,7 +205,7 @@ export class Witness {
       if (!pod.startsWith("web-")) throw new Error(`the answer is from ${pod}`);
       this.isServiceDown = false;
     } catch (error) {
-      if (!this.isServiceDown && !this.mayServiceFail)
+      if (!this.isServiceDown)
         this.seenHarms.push({ check: "service", text: `outage at ${timeOf(Date.now())}: ${error}` });
       this.isServiceDown = true;
       throw error;
