@@ -132,7 +132,7 @@ export const changeRules: readonly ChangeRule[] = [
 
 /** Paths that need only the fast and integration tiers. A test checks that every file is listed here or in a rule. */
 export const fastTierOnly: readonly string[] = [
-  ...[".ci", ".gitignore", ".mocharc.json", "biome.json", "knip.json", "tsconfig.json"],
+  ...[".ci", ".gitignore", ".mocharc.json", ".python-version", "biome.json", "knip.json", "tsconfig.json"],
   ...["CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "docs", ".github"],
   ...["bench", "scenarios", "schemas", "src/cli", "src/watch", "templates/completion"],
 ];

@@ -112,6 +112,7 @@ describe("a node whose only etcdctl is in etcd's image", function () {
         pausedManifest: join(root, "moved-away.yaml"),
         directories: [data],
         isMember: true,
+        isLoneMember: true,
         mayLoseEncryption: false,
         declaredImages: [],
       }),

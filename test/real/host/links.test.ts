@@ -100,6 +100,7 @@ describe("a root-owned symlink that points to another user's symlink", function 
       ...etcdClientVariables(settings),
       ...places,
       isMember: true,
+      isLoneMember: true,
       mayLoseEncryption: false,
       pod: undefined,
       unit: undefined,

@@ -75,6 +75,7 @@ describe("etcd's directories on a node", () => {
       ...etcdClientVariables(settings),
       ...places,
       isMember: true,
+      isLoneMember: true,
       mayLoseEncryption: false,
       pod: undefined,
       unit: undefined,

@@ -65,6 +65,7 @@ describe("the write-ahead log of a stopped member", () => {
       ...etcdClientVariables(at),
       archiveDirectory: at.archiveDirectory,
       isMember: true,
+      isLoneMember: true,
       mayLoseEncryption: false,
       pod: undefined,
       unit: undefined,
