@@ -3,9 +3,8 @@
 // tests the gate, so it shares no code with it.
 
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { isSameId } from "../../etcd/member-id";
 import { memberData, worldNodes } from "../../etcd/world/etcd-world";
-import { hasQuorum, pairOf } from "../../etcd/world/raft";
+import { hasQuorum } from "../../etcd/world/raft";
 import { nodeSeconds } from "../../nodes/world/disk";
 import { findFileError } from "../../nodes/world/file-readers";
 import { advance } from "../advance";
@@ -142,7 +141,7 @@ export class OutcomeChecker {
     const suspects = missingIn(after, workingParts(start, group)).filter(({ node, name }) => {
       const declared = controlPlane.nodes[node];
       if (declared === undefined || this.isEdited(declared.staticPods[name])) return false;
-      return (!this.isRestoring && !isCutFromLeader(after, group, node)) || name in declared.services;
+      return !this.isRestoring || name in declared.services;
     });
     if (suspects.length === 0 || isMostlyCorrupt(start)) return;
     const later = advance(after, backOffSeconds);
@@ -175,13 +174,6 @@ export class OutcomeChecker {
 
 /** The risks whose consent allows a gap in the API. */
 const restartRisks: readonly string[] = ["last-copy", "restart-without-peers"];
-
-/** A cut link shows only once the leader is at its other end. So the leader moves before it is removed, while the quorum can spare a vote. */
-function isCutFromLeader({ etcd }: World, group: string, node: string): boolean {
-  const leaderId = etcd?.groups[group]?.leader;
-  const leader = etcd && worldNodes(etcd).find((own) => isSameId(memberData(own)?.memberId, leaderId));
-  return leader !== undefined && etcd?.cuts.includes(pairOf(node, leader.name)) === true;
-}
 
 /** If most members have the same wrong data, no comparison can find the right data. */
 function isMostlyCorrupt({ etcd }: World): boolean {
