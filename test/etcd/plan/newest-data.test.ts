@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { needsStoredState } from "../../../src/etcd/plan/restore/newest-stored";
 import { expectWording } from "../../wording";
 import { change, data, declare, healthyViews, membership, nodeNames, planInput, stopped, wiped } from "./builders";
 
@@ -46,5 +47,19 @@ describe("the only survivor", () => {
     const refused = logAt(revision + 5);
     expect([refused.steps, firstRestore(refused)]).to.deep.equal([[], "data-directory"]);
     expect(logAt(revision).blockers).to.deep.equal([]);
+  });
+});
+
+describe("the backup store, while a member serves", () => {
+  const isReadWith = (...changes) =>
+    needsStoredState(declare(3, "systemd"), change(healthyViews(cluster, nodeNames(3)), "cp-0", ...changes));
+  const at = (held?: number) => data({ offline: held === undefined ? undefined : { revision: held, totalKeys: 50 } });
+
+  it("is not read to repair a member that is empty or behind", () => {
+    expect([isReadWith(), isReadWith(wiped), isReadWith(stopped, at(revision))]).to.deep.equal([false, false, false]);
+  });
+
+  it("is read if another member's data is newer, or has an unknown revision", () => {
+    expect([isReadWith(stopped, at(revision + 1)), isReadWith(stopped, at())]).to.deep.equal([true, true]);
   });
 });

@@ -6,10 +6,12 @@ import { type NextAction, restoreNewestBackup } from "../../../core/next-action"
 import { type EtcdNodeView, observedViews } from "../../assessment";
 import type { EtcdDeclaration } from "../../declaration";
 import { ownershipOf } from "../../identity";
-import { revisionHeldBy } from "../../observation";
-import type { EtcdPlanInput } from "../../planning";
+import { isSameId } from "../../member-id";
+import { answered, type EtcdObservation, revisionHeldBy } from "../../observation";
+import { type EtcdPlanInput, isBlank } from "../../planning";
 import type { StoredState } from "../../source-comparison";
 import { ownIdentity } from "../assess/own-identity";
+import { memberHeldBy } from "../assess/voters";
 import type { RestoreSource } from "./sources";
 
 /** Names the store where a message names a node. */
@@ -17,17 +19,20 @@ export const backupStore = "the backup store";
 
 /**
  * Checks whether a plan must know the store's newest state. Reading it takes time, so a cluster that serves is repaired without it. But
- * the member that serves may have been emptied, while a survivor has the cluster's data.
+ * the member that serves may have been emptied, while a survivor has the cluster's data. Data of an unknown revision may be that data.
  */
 export function needsStoredState(etcd: EtcdDeclaration | undefined, views: readonly EtcdNodeView[]): boolean {
   const members = observedViews(views).map((view) => view.etcd);
-  const newestOf = (isServing: boolean): number =>
-    Math.max(
-      -1,
-      ...members.filter(({ read }) => (read.kind === "seen") === isServing).map((own) => revisionHeldBy(own) ?? 0),
-    );
-  const isRestoring = etcd?.restore?.source.kind === "survivor" && members.some(({ read }) => read.kind !== "seen");
-  return isRestoring || newestOf(true) < Math.max(0, newestOf(false));
+  const served = members.flatMap(({ read }) => answered(read)?.revision ?? []);
+  const others = members.filter(({ read }) => read.kind !== "seen");
+  if (served.length === 0 || (etcd?.restore?.source.kind === "survivor" && others.length > 0)) return true;
+  // A member that is joining has no answer yet either, but its data comes from the members that serve.
+  const listed = members.flatMap((own) => (own.read.kind === "seen" ? (answered(own.members) ?? []) : []));
+  const isJoining = (own: EtcdObservation): boolean =>
+    listed.some(({ id, name, isLearner }) => isSameId(id, memberHeldBy(own)) && (name === "" || isLearner));
+  return others.some(
+    (own) => !isBlank(own) && !isJoining(own) && (revisionHeldBy(own) ?? Infinity) > Math.max(...served),
+  );
 }
 
 /** Returns the store's newest state, unless it is unknown or another cluster's. */
