@@ -65,9 +65,9 @@ export const storageFields = {
       "Unused member directories in or next to the data directory, such as member.bak, or named by etcd's definition. Absent: none.",
     ),
   abandonedAtSeconds: z
-    .number()
+    .array(z.number())
     .optional()
-    .describe("When etcd last wrote to another directory, if a running member without peers lacks those writes."),
+    .describe("When etcd last wrote to each other directory whose writes a running member without peers lacks."),
   archives: z
     .array(z.object({ path: z.string(), writtenAtSeconds: z.number(), clusterId: z.string() }))
     .optional()

@@ -92,6 +92,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
   // etcd writes a file's header before it gives the file its name. An empty head may be a failed call, and proves nothing.
   const lacksHeader = head !== "" && identity === undefined;
   const logDamage = textsAt("wal-damage")[0]?.trim() || (lacksHeader ? noWalHeader : undefined);
+  const abandoned = valuesOf(records, "abandoned").flatMap(([time]) => positive(time) ?? []);
   const needsDetail = state === "unknown" || state === "incomplete";
   return {
     directory,
@@ -113,8 +114,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       isLogPurged: valuesOf(records, "wal-purged").length > 0 || undefined,
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
       others: parseOtherData(records, identity),
-      abandonedAtSeconds:
-        Math.max(0, ...valuesOf(records, "abandoned").map(([time]) => positive(time) ?? 0)) || undefined,
+      abandonedAtSeconds: abandoned.length === 0 ? undefined : abandoned,
       archives: parseArchives(records, textsAt("quarantined")),
       emptyPaths: textsAt("no-data").length === 0 ? undefined : [...textsAt("no-data")],
       divergedPaths: textsAt("diverged-data").length === 0 ? undefined : [...textsAt("diverged-data")],

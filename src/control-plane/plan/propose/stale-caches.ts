@@ -17,13 +17,22 @@ export function findStaleCaches(
   node: ObservedNode,
   assessment: EtcdAssessment | undefined,
 ): readonly NodeDrift[] {
-  const leftAt = valueIn(node.etcd)?.data.abandonedAtSeconds;
-  // A declared restore orders its own restarts.
-  if (leftAt === undefined || etcd?.restore !== undefined) return [];
   // A directory that was written while this etcd ran was never served, such as the result of a trial `etcdutl snapshot restore`.
-  if (leftAt > (readerStart(node, "etcd") ?? 0)) return [];
+  const served = valueIn(node.etcd)?.data.abandonedAtSeconds?.filter((time) => time <= etcdStart(node)) ?? [];
+  // A declared restore orders its own restarts.
+  if (served.length === 0 || etcd?.restore !== undefined) return [];
+  const leftAt = Math.max(...served);
   // guard: drop-caches-of-lost-data
   if (assessment?.clusterState.kind !== "healthy") return [];
   const stale = cachingComponents.filter((component) => (readerStart(node, component) ?? leftAt) < leftAt);
   return stale.map((component) => ({ kind: "restore-not-loaded", node: node.node, component }));
+}
+
+/** If the start is unknown, any directory may have been served. */
+function etcdStart(node: ObservedNode): number {
+  const nowSeconds = valueIn(node.host)?.timeSeconds;
+  const ageSeconds = valueIn(node.etcd)?.service.processAgeSeconds;
+  // The clock and the age are read at slightly different times.
+  const ofProcess = nowSeconds === undefined || ageSeconds === undefined ? Infinity : nowSeconds - ageSeconds + 2;
+  return readerStart(node, "etcd") ?? ofProcess;
 }
