@@ -51,6 +51,11 @@ export function doubtfulLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[
   });
 }
 
+/** Returns the peers to which a member has no link now. etcd 3.3 lists no active peers, so its log must show the failure. */
+export function lostPeers(from: NodeFacts, peers: readonly NodeFacts[]): readonly NodeFacts[] {
+  return peers.filter((to) => (listsPeers(from) ? !isActivePeer(from, to) : recurringError(from, to) !== undefined));
+}
+
 const uptimeOf = ({ clues }: NodeFacts): number => clues.metrics?.uptimeSeconds ?? -1;
 
 function linksAmong(nodes: readonly NodeFacts[], uptimeSecondsMin: number): readonly Omit<BrokenLink, "error">[] {
@@ -62,6 +67,11 @@ function linksAmong(nodes: readonly NodeFacts[], uptimeSecondsMin: number): read
 
 function failuresOf(from: NodeFacts, to: NodeFacts) {
   return eventsOf(from, "peer-unreachable").filter(({ peerId }) => peerId === memberIdOf(to));
+}
+
+/** etcd lists a peer only once it has connected, and 3.3 lists none. */
+function listsPeers({ clues }: NodeFacts): boolean {
+  return clues.metrics?.values?.peers.some(({ isActive }) => isActive !== undefined) === true;
 }
 
 function isActivePeer(from: NodeFacts, to: NodeFacts): boolean {
@@ -93,9 +103,7 @@ function wasRenewedWithin(node: NodeFacts, seconds: number): boolean {
 
 /** Checks the metrics, which also show a link that connects and then stalls. The log must agree, so that one reconnect does not count. */
 function isDisconnected(from: NodeFacts, to: NodeFacts): boolean {
-  // etcd lists a peer only once it has connected, and 3.3 lists none.
-  const listsPeers = from.clues.metrics?.values?.peers.some(({ isActive }) => isActive !== undefined) === true;
-  const isInactive = listsPeers && !isActivePeer(from, to);
+  const isInactive = listsPeers(from) && !isActivePeer(from, to);
   return isInactive && failuresOf(from, to).some(({ ageSeconds }) => ageSeconds <= lastReportSeconds);
 }
 

@@ -104,8 +104,8 @@ export class Freshness {
     this.isHashDue = (hashes !== undefined && !areEqual) || this.callsForHashes(observations);
   }
 
-  /** Records that the round was discarded to take a lock. The next round requests the same sections. */
-  noteLock(): void {
+  /** Records that the round was discarded before its step, as to take a lock. The next round requests the same sections. */
+  noteDiscarded(): void {
     this.isHashDue ||= this.wasHashRequested;
   }
 

@@ -13,6 +13,8 @@ import type { ChangeStep } from "../step";
 export interface EndedStep {
   readonly step: ChangeStep;
   readonly outcome: StepOutcome;
+  /** Set if the run itself kept the step from starting. */
+  readonly blocker?: Blocker | undefined;
 }
 
 interface EndedRun {
@@ -31,7 +33,9 @@ export function withGiveUpRefusal(
   if (plan.obstacles?.some((obstacle) => defeats(obstacle, next))) return plan;
   const { node } = next;
   const refuse = (blocker: Blocker): Plan => ({ ...plan, blockers: [...plan.blockers, blocker] });
-  const outcome = lastOfEtcd?.step.kind === next.kind && lastOfEtcd.step.node === node ? lastOfEtcd.outcome : undefined;
+  const isNext = lastOfEtcd?.step.kind === next.kind && lastOfEtcd.step.node === node;
+  const { outcome, blocker } = (isNext ? lastOfEtcd : undefined) ?? {};
+  if (blocker !== undefined) return refuse(blocker);
   if (outcome?.kind === "failed" && certificateError.test(outcome.message)) return refuse(certificateRefusal(node));
   // The probes reach the voters, but the step's script on the node does not.
   const isCutOff = outcome?.kind === "changed" && next.condition?.voters !== undefined;

@@ -19,6 +19,7 @@ import { FailFastChecks } from "./fail-fast";
 import { Freshness, lacksHashes, needsHashes } from "./freshness";
 import { type EndedStep, withGiveUpRefusal } from "./given-up";
 import { suspectLastChange } from "./last-change";
+import { LeaderLinks } from "./leader-links";
 import { skippingAbsentRetired } from "./observe-retired";
 import type { ConvergeOptions } from "./options";
 import { Pauses } from "./pauses";
@@ -129,21 +130,26 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
   const checkApi = options.skipsApiChecks
     ? undefined
     : (seen: readonly NodeObservation[]) => withApiChecks(seen, nodes, (node) => run.retries.timeoutFor(node));
+  const leaderLinks = new LeaderLinks(controlPlane, observe);
   const stops = new UndoneStops();
   let lastOfEtcd: EndedStep | undefined;
   let first: Plan | undefined;
   const refused = new Set<string>();
   const change = async (step: ChangeStep, from: Plan, seen: readonly NodeObservation[]) => {
     const clearance = await locks.clear(step.node, seen);
-    if (clearance.kind === "observe-again") return freshness.noteLock();
+    if (clearance.kind === "observe-again") return freshness.noteDiscarded();
     if (clearance.kind === "waiting-for-node") {
       onEvent(clearance);
       return pauses.transient(seen);
     }
+    const blocker = await leaderLinks.check(step, from);
+    if (blocker === "observe-again") return freshness.noteDiscarded();
     run.phases.noteStep(from);
     obstacles.noteChange(step.node);
     diagnostics.forget(step.node);
-    const refusal = clearance.kind === "go" ? await writeRestoreRecord(from, nodes) : clearance.outcome;
+    // A link to a member that has just started may come up in a moment, so the step is tried again.
+    const unlinked = blocker && ({ kind: "changed", message: blocker.message } as const);
+    const refusal = clearance.kind === "go" ? (unlinked ?? (await writeRestoreRecord(from, nodes))) : clearance.outcome;
     onEvent({ kind: "step-started", step });
     const outcome = refusal ?? (await applyStep(nodes, run.retries.allowTime(step)));
     onEvent({ kind: "step-ended", step, outcome, observations: seen });
@@ -152,7 +158,7 @@ async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<Con
     if (outcome.kind === "done") stops.noteStep(step);
     if (outcome.kind === "done" && step.kind === "etcdStartMember") await pauses.afterMemberStart(step.node, seen);
     if (outcome.kind === "done") await settling.after(step, from);
-    if (isEtcdStep(step)) lastOfEtcd = { step, outcome };
+    if (isEtcdStep(step)) lastOfEtcd = { step, outcome, blocker };
     if (outcome.kind !== "locked" && outcome.kind !== "changed") return pauses.reset();
     await pauses.afterRefusal(!refused.has(stepKey(step)));
     refused.add(stepKey(step));

@@ -14,6 +14,7 @@ import { memberOn } from "../etcd-on-nodes";
 import { hasPath } from "../paths";
 import { nodeOf, nodeTimeMs, type SimulatedNode, type World } from "../world";
 import { readCertificateFiles } from "./certificates";
+import { readPeerLinks } from "./peer-links";
 import { readUnits } from "./units";
 
 type Section<Name extends keyof NodeDiagnostics> = NonNullable<NodeDiagnostics[Name]>;
@@ -43,6 +44,7 @@ export function withDiagnostics(world: World, observation: NodeObservation): Nod
       network: seen({ addresses, rules: [], names: [] }),
       room: seen({ places: member === undefined ? [] : [readDataDisk(member)], killed: [] }),
       cluster: seen({ configuration: "" }),
+      metrics: seen(readPeerLinks(world, name)),
     },
   };
 }

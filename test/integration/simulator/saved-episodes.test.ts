@@ -1,4 +1,4 @@
-// The saved episodes of restores pass, and each fails with the defect that it was saved for.
+// The saved episodes pass, and each fails with the defect that it was saved for.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -29,6 +29,12 @@ describe("a saved episode", () => {
       const checkers = broken.violations.map((violation) => violation.checker);
       expect(checkers, describeEpisode(broken).join("\n")).to.include(checker);
     });
+
+  it("moves the leadership only to a member that reaches every follower [guard: move-leader-out-of-reach]", async () => {
+    const played = await playEpisode(saved("follower-behind-the-leader"));
+    expect([played.violations, played.isHealthy], describeEpisode(played).join("\n")).to.deep.equal([[], true]);
+    expect([...played.reasons]).to.deep.equal(["etcd-member-isolated"]);
+  });
 
   it("has two serving clusters if old IDs leave out partitioned machines (one-cluster-serves)", async () => {
     restoreDefects[3].putBack();
