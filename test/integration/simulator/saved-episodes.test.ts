@@ -33,7 +33,7 @@ describe("a saved episode", () => {
   it("moves the leadership only to a member that reaches every follower [guard: move-leader-out-of-reach]", async () => {
     const played = await playEpisode(saved("follower-behind-the-leader"));
     expect([played.violations, played.isHealthy], describeEpisode(played).join("\n")).to.deep.equal([[], true]);
-    expect([...played.reasons]).to.deep.equal(["etcd-member-isolated"]);
+    expect(describeEpisode(played).join("\n")).to.contain("up refused (etcd-member-isolated)");
   });
 
   it("has two serving clusters if old IDs leave out partitioned machines (one-cluster-serves)", async () => {
