@@ -8,7 +8,7 @@ import { expect } from "chai";
 import { parse, stringify } from "yaml";
 import { type Built, buildUpgrade } from "../binaries";
 import { runScript } from "../causes/run-script";
-import { type LabHost, labOrSkip, openTimeoutMs } from "../lab";
+import { type LabHost, labOrSkip, openTimeoutMs, waitUntil } from "../lab";
 import { follow, printedCommands } from "../printed-steps";
 import { logCommand } from "../project";
 import { newerImages, newerRelease, provideRelease } from "../upgrade";
@@ -66,6 +66,7 @@ export class UpgradedLab {
         apiServer.extraArgs = apiServer.extraArgs.filter(isKnown);
         apiServer.extraVolumes = apiServer.extraVolumes.filter(isKnown);
       });
+      if (nodes === 1) await extendGracePeriod(site);
     });
   }
 
@@ -178,6 +179,25 @@ export class UpgradedLab {
     expect((await cluster.runBriefly("capture", "--update", "--yes")).output).to.contain("kubeadm upgrade");
     expect(await state()).to.deep.equal(before);
   }
+}
+
+/**
+ * The load balancer drops the only API server while kubeadm is stopped, but the controller manager still reaches it. After 50 s, it would
+ * take the worker's pods out of their Services. The witness would then see an outage when the API returns, whoever repairs it.
+ */
+async function extendGracePeriod(site: AdoptedLifelikeLab): Promise<void> {
+  const flag = { name: "node-monitor-grace-period", value: "15m" };
+  await configureKubeadm(site, ({ controllerManager }) => {
+    controllerManager.extraArgs = [...(controllerManager.extraArgs ?? []), flag];
+  });
+  await runScript(
+    site.host(0),
+    `sed -i 's/^    - --leader-elect=true/&\\n    - --${flag.name}=${flag.value}/' $manifests/kube-controller-manager.yaml
+    wait_for 120 pgrep -f '^kube-controller-manager .*${flag.name}'`,
+  );
+  await site.lab.waitHealthy();
+  const isCaptured = async () => (await site.cluster.run("capture", "--update", "--yes")).exitCode === 0;
+  await waitUntil("the new manifest has run for long enough to be captured", isCaptured, { deadlineMs: 180_000 });
 }
 
 /** Edits the ClusterConfiguration from which kubeadm generates the manifests. */
