@@ -1,5 +1,6 @@
 // Detects an etcd member that is needed for quorum but runs on none of the nodes. Usually it was added and never started.
 
+import { answered } from "../../etcd/observation";
 import { valueIn } from "../../nodes/observation";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
@@ -16,6 +17,10 @@ export const etcdMemberAbsent: Cause = {
   find: (node, peers) => {
     const etcd = valueIn(node.seen.etcd);
     if (etcd?.status.kind !== "seen" || etcd.status.value.leaderId !== undefined) return [];
+    // If a peer has a leader, the cluster has a quorum, and this member is only cut off from it.
+    const { clusterId } = etcd.status.value;
+    const statuses = peers.flatMap(({ seen }) => answered(valueIn(seen.etcd)?.status) ?? []);
+    if (statuses.some((status) => status.clusterId === clusterId && status.leaderId !== undefined)) return [];
     const known = [node, ...peers].map(memberIds);
     // If a node lost its data or was not observed, its member ID is unknown. The member that seems absent could be on that node.
     if (node.hasUnreachablePeer === true || known.some((ids) => ids.length === 0)) return [];

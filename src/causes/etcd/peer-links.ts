@@ -51,9 +51,9 @@ export function doubtfulLinks(nodes: readonly NodeFacts[]): readonly BrokenLink[
   });
 }
 
-/** Returns the peers to which a member has no link now. etcd 3.3 lists no active peers, so its log must show the failure. */
+/** Returns the peers to which a member has no link. The metrics alone do not show all: a peer whose packets are dropped stays active. */
 export function lostPeers(from: NodeFacts, peers: readonly NodeFacts[]): readonly NodeFacts[] {
-  return peers.filter((to) => (listsPeers(from) ? !isActivePeer(from, to) : recurringError(from, to) !== undefined));
+  return peers.filter((to) => (listsPeers(from) && !isActivePeer(from, to)) || recurringError(from, to) !== undefined);
 }
 
 const uptimeOf = ({ clues }: NodeFacts): number => clues.metrics?.uptimeSeconds ?? -1;

@@ -582,6 +582,15 @@ describe("missing evidence", () => {
     expect(codes({ ...shown, peers: [unobserved] })).to.not.include("etcd-member-absent");
   });
 
+  it("is not reported as an absent etcd member while a peer has a leader", () => {
+    const shown = cases["etcd-member-absent"];
+    const cluster = membership(["cp-0", "cp-1"], { clusterId: memberStatus.clusterId });
+    const peers = [observed("cp-1", servers, { etcd: seen(voterEtcd(cluster, "cp-1")) })];
+    expect(codes({ ...shown, peers })).to.not.include("etcd-member-absent");
+    peers[0].etcd.value.status.value.leaderId = undefined;
+    expect(codes({ ...shown, peers })).to.include("etcd-member-absent");
+  });
+
   const withoutClock = { host: { kind: "unknown" as const, reason: "it ended early" } };
   const withoutEtcd = [
     pod("kube-apiserver", ["kube-apiserver", "--etcd-servers=https://127.0.0.1:2379"]),

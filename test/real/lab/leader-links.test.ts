@@ -1,4 +1,4 @@
-// The leader is retired while its two followers cannot reach each other. etcd 3.5 shows that in its metrics, and 3.3 only in its log.
+// The leader is retired while its two followers cannot reach each other.
 
 import { expect } from "chai";
 import { pksProject, systemdProject } from "./etcd-project";
