@@ -3,14 +3,12 @@
 import { type JsonObject, objectAt } from "../../core/json";
 import type { PropertyChange } from "../../core/property-diff";
 import type { FileDeclaration } from "../../nodes/files/declaration";
-import { imageSetting } from "../../nodes/live-change";
 import type { ObservedNode } from "../../nodes/observation";
 import { podChanges } from "../../nodes/plan/drift";
 import { isSameSetting } from "../../nodes/plan/pod-diff";
 import { isFormerPod, isPodEdited, podDigest } from "../plan/changes/applied-pods";
 import type { Cluster } from "../plan/changes/flag-rules";
-import { type Entry, hasEditedValues } from "../plan/changes/former";
-import { guardedSettingsOf } from "../plan/changes/last-applied";
+import { hasEditedValues } from "../plan/changes/former";
 import { isVersionChange } from "../plan/differences/difference";
 import { allRejections } from "../plan/files/manifests";
 import type { History } from "../plan/history";
@@ -43,18 +41,11 @@ export function objectToPodEdit(
   // An earlier capture has changed the project too, but the node has those changes.
   const before = objectAt(lastDeclared, node.node, "staticPods", pod);
   const edits = podDigest(before) === entry.declared ? podChanges(before, wanted) : undefined;
-  // A capture during an outage takes only an upgrade's version. After the next `up`, only digests show what the project had before.
-  if (edits === undefined && hasNewVersion(entry, wanted, pod) && hasEditedValues(entry, live, wanted))
-    return undefined;
+  // An `up` that finds the captured manifest in sync records nothing. Only digests then show what the project had before.
+  if (edits === undefined && hasEditedValues(entry, live, wanted)) return undefined;
   const isEdited = (change: PropertyChange): boolean => edits?.some((edit) => isSameSetting(edit, change)) ?? true;
   if (!podChanges(live, wanted).some((change) => !isVersionChange(change) && isEdited(change))) return undefined;
   return { kind: "conflict", reason: "its manifest was changed both in the project and on the node" };
-}
-
-function hasNewVersion(entry: Entry, wanted: JsonObject, pod: string): boolean {
-  return Object.entries(guardedSettingsOf(wanted, pod)).some(
-    ([key, value]) => key.startsWith(imageSetting) && entry[key] !== undefined && entry[key] !== value,
-  );
 }
 
 /** Checks whether the node still has the owner and mode that the state declares, and the project has others. */

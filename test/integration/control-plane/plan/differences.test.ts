@@ -537,6 +537,18 @@ describe("the differences from the declaration", function () {
       expect([adopted, kept.map(({ kind }) => kind)]).to.deep.equal([[], ["conflict"]]);
   });
 
+  it("adopts a second change after an `up` that found the first in sync, and so recorded nothing", async () => {
+    const site = await Site.adopted(1);
+    for (const change of [hardened(), edited(node, apiServer, "NodeRestriction", "NodeRestriction,AlwaysPullImages")]) {
+      site.inject(change);
+      const history = { ...site.recorded, backups: [], lastDeclared: site.controlPlane.nodes };
+      const seen = [observeNode(site.world, node, site.controlPlane)];
+      const { adopted, kept, declaration } = updateDeclaration(site.controlPlane, seen, history);
+      expect([adopted.length, kept]).to.deep.equal([1, []]);
+      site.controlPlane = declaration;
+    }
+  });
+
   it("shows all differences of a manifest that it repairs in part", async () => {
     const site = await Site.adopted(1);
     site.inject(hardened(), edited(node, apiServer, "apiserver.crt", "apiserver.ctr"));
