@@ -3,7 +3,7 @@
 import { knownFields } from "../../core/known-fields";
 import { connectionItem, type RunEntry } from "../run-record";
 import type { ResultPart } from "../run-result";
-import { placeHealth, type ResourceRun, recordedObservations } from "./up/resources";
+import { firstObservation, placeHealth, type ResourceRun, recordedObservations } from "./up/resources";
 
 type Seen = Extract<RunEntry, { kind: "seen" }>;
 
@@ -24,8 +24,7 @@ export interface Machines {
 }
 
 export function machinesOf(runs: readonly ResourceRun[]): Machines {
-  const observations = runs.map(recordedObservations);
-  const last = observations.flatMap((ofRun) => ofRun.at(-1) ?? []);
+  const last = runs.flatMap((run) => recordedObservations(run).at(-1) ?? []);
   const nodes = new Map(
     last.flatMap(({ instances = {} }) => Object.entries(instances).map(([node, name]) => [name, node])),
   );
@@ -45,7 +44,7 @@ export function machinesOf(runs: readonly ResourceRun[]): Machines {
     ...machines,
     failingComponents,
     skipped,
-    first: merge(observations.flatMap((ofRun) => ofRun.at(0) ?? [])),
+    first: merge(runs.flatMap((run) => firstObservation(run) ?? [])),
     now: merge(last),
   };
 }

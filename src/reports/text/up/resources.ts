@@ -10,6 +10,8 @@ export interface ResourceRun {
   readonly type: string;
   readonly name: string;
   readonly entries: readonly Timed[];
+  /** The index of the first entry of the last phase. */
+  readonly lastPhaseIndex: number;
   /** True if an input was unknown in the preview. The entries then come from the refresh, which uses the previous declaration. */
   readonly isDeferred: boolean;
 }
@@ -22,9 +24,12 @@ export function resourceRunsOf({ records, startedAtMs }: UpRun): readonly Resour
   return records.flatMap((record) => {
     let began: (RunEntry & { readonly kind: "began" }) | undefined;
     const entries: Timed[] = [];
+    let lastPhaseIndex = 0;
     for (const entry of record) {
-      if (entry.kind === "began") began = entry;
-      else if (began !== undefined) {
+      if (entry.kind === "began") {
+        began = entry;
+        lastPhaseIndex = entries.length;
+      } else if (began !== undefined) {
         const atMs = began.wallMs - startedAtMs + entry.atMs - began.atMs;
         entries.push({ ...entry, atSeconds: Math.max(0, atMs / 1000) });
       }
@@ -33,7 +38,7 @@ export function resourceRunsOf({ records, startedAtMs }: UpRun): readonly Resour
     const isDeferred = began?.phase === "deferred";
     // A new resource has no refresh, so it has nothing to report.
     if (began === undefined || (isDeferred && entries.length === 0)) return [];
-    return [{ type: began.type, name: began.name, entries, isDeferred }];
+    return [{ type: began.type, name: began.name, entries, lastPhaseIndex, isDeferred }];
   });
 }
 
@@ -44,6 +49,11 @@ export function isRecorded({ type, name }: Pick<ResourceRun, "type" | "name">, r
 /** Returns the observations of a resource, in order. */
 export function recordedObservations({ entries }: ResourceRun) {
   return entries.filter((entry) => entry.kind === "seen");
+}
+
+/** Returns the repair's own first observation, if there is one. The refresh before it compares the nodes with the previous declaration. */
+export function firstObservation(run: ResourceRun) {
+  return run.entries.slice(run.lastPhaseIndex).find((entry) => entry.kind === "seen") ?? recordedObservations(run)[0];
 }
 
 /** Returns the steps of a resource in order, each with its outcome. */
