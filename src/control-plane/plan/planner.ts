@@ -4,7 +4,7 @@
 //
 // A run has two phases, its repairs and then its edits and reverts. Each plan is for one of them.
 
-import { type Audience, allWorded } from "../../core/advice";
+import { type Audience, allWorded, worded } from "../../core/advice";
 import { type Consents, withAccepted } from "../../core/consent";
 import type { GivenConsents } from "../../core/consent/row";
 import type { Finding } from "../../core/finding";
@@ -44,6 +44,7 @@ import { schedule } from "./schedule";
 import { inScope } from "./scope";
 import { AgreedPlan, type Agreement } from "./scope/agreed-plan";
 import { reportIgnored } from "./scope/leave-alone";
+import { withNode } from "./scope/limit";
 import { narrowReports, withOwnRecords } from "./scope/partial-plans";
 import { reportSetAside, withSetAsideNodes } from "./scope/set-aside";
 
@@ -229,8 +230,10 @@ export class Planner {
     const plan = confirmGate(reconcileRemedies(advised, round), gated, refusals);
     if (audience === "unknown") return plan;
     const reader = { onlyNodes, command: request && "restore", ...audience };
-    const blockers = plan.blockers.map(({ cause: _cause, ...blocker }) => blocker);
-    return { ...plan, blockers: allWorded(blockers, reader), notes: allWorded(plan.notes, reader) };
+    const blockers = plan.blockers.map(({ cause: _cause, ...blocker }) =>
+      worded(blocker, { ...reader, onlyNodes: withNode(reader.onlyNodes, blocker.where, round.controlPlane) }),
+    );
+    return { ...plan, blockers, notes: allWorded(plan.notes, reader) };
   }
 
   /** Plans the outages of the cluster, with the same input and limits as the last plan. */

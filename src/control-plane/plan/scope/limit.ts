@@ -40,3 +40,12 @@ export function holdAllExcept(plan: Plan, nodes: readonly string[], because: str
     notes: [note("steps-left-out", left[0]?.node ?? "", text)],
   };
 }
+
+/** Returns the selection for a command that must change `where`. With the run's own selection, that command could do nothing. */
+export function withNode(
+  onlyNodes: readonly string[] = [],
+  where: string,
+  { nodes }: ScopeFacts["controlPlane"],
+): readonly string[] {
+  return onlyNodes.length > 0 && where in nodes ? [...new Set([...onlyNodes, where])] : onlyNodes;
+}
