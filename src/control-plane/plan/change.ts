@@ -21,9 +21,11 @@ export interface Change extends Difference {
   readonly kind?: "fault" | "edit" | "working-change";
   /** The Pod or text to write in place of the declared one, so that the settings that work stay. */
   readonly repair?: JsonObject | string | undefined;
+  /** For a failing pod that is newer than declared: its live Pod, with only the rejected settings repaired. */
+  readonly repairOnNewVersion?: JsonObject | undefined;
   /** True if the only evidence of the fault is a failed API request, which may still pass by itself. */
   readonly isSuspected?: true | undefined;
-  /** True if the fault is that an upgrade has dropped declared settings. The pod may work, so its repair can be taken back. */
+  /** True if the fault is in an upgraded manifest, which may have lost declared settings. The pod may work, so its repair can be taken back. */
   readonly isOfUpgrade?: true;
   /** The readers that have yet to show whether they work with it. */
   readonly awaited?: readonly string[];

@@ -83,32 +83,38 @@ function isOfImage({ change }: Objection): boolean {
   return change?.setting === imageSetting;
 }
 
+function isOfUpgrade(objection: Objection): boolean {
+  return isOfImage(objection) && objection.blocker.reason !== "rollback-needs-consent";
+}
+
 /**
- * Returns the upgraded Pod with the declared settings that it has lost, if there are any. A declared rollback is no upgrade, and kubeadm
- * may still take back one that has yet to start.
+ * Returns the upgraded Pod with the declared settings that it has lost and without those that it rejects, if there are any. A declared
+ * rollback is no upgrade, and kubeadm may still take back one that has yet to start.
  */
-function mergedUpgrade({ at, subject, objections }: Change): JsonObject | undefined {
-  const isNewer = objections.some(
-    (own) => isOnNode(own) && isOfImage(own) && own.blocker.reason !== "rollback-needs-consent",
-  );
+function mergedUpgrade({ at, subject, objections, repairOnNewVersion }: Change): JsonObject | undefined {
+  const isNewer = objections.some((own) => isOnNode(own) && isOfUpgrade(own));
   const [live, declared = {}] = [isNewer ? keptPod(at.node, subject) : undefined, at.declared.staticPods[subject]];
-  const merged = live && isUpgraded(live, declared, subject) ? mergeUpgrade(live, declared) : live;
+  const merged =
+    live && isUpgraded(live, declared, subject) ? mergeUpgrade(repairOnNewVersion ?? live, declared) : live;
   return merged === live ? undefined : merged;
 }
 
-/** A failing component whose only objections are about its own flags is repaired with those flags. */
+/** A failing component whose only objections are about its own flags is repaired with those flags. A lost one comes back on the new version. */
 function isRepairable(change: Change, run: RunFacts): boolean {
   const { at, subject, objections } = change;
-  if (!controlPlaneComponents.includes(subject) || !objections.every((own) => isOnNode(own) && !isOfImage(own)))
-    return false;
+  if (!controlPlaneComponents.includes(subject)) return false;
   const live = keptPod(at.node, subject);
-  if (live === undefined || podEvidence(at.node, subject) === undefined) return false;
+  if (live === undefined) return objections.every(isOfUpgrade);
+  if (!objections.every((own) => isOnNode(own) && !isOfImage(own))) return false;
+  if (podEvidence(at.node, subject) === undefined) return false;
   return podChanges(live, withLiveFlags({ ...change, repair: undefined }, run)).length > 0;
 }
 
 function withLiveFlags({ at, subject, repair, objections }: Change, { observations }: RunFacts): JsonObject {
-  const wanted = isJsonObject(repair) ? repair : (at.declared.staticPods[subject] ?? {});
-  return objections.reduce((pod, { change }) => (change ? adoptChange(pod, change, observations) : pod), wanted);
+  const declared = at.declared.staticPods[subject] ?? {};
+  const wanted = isJsonObject(repair) ? repair : declared;
+  const kept = objections.reduce((pod, { change }) => (change ? adoptChange(pod, change, observations) : pod), wanted);
+  return objections.some(isOfImage) ? mergeUpgrade(kept, declared) : kept;
 }
 
 /** Puts the edits and reverts after the repairs. A suspected fault waits too, because its request may yet pass. */

@@ -60,16 +60,17 @@ export function classify(
   const ofModes = mode && refuseRevert([mode, ...modes], riskyIn(mode));
   return differences.map((difference): Classified => {
     if (isUpgraded(difference)) return { ...difference, kind: "fault", isOfUpgrade: true };
+    const isNewer = facts.guarded.some(
+      ({ node, pod, setting }) => node === at.node.node && pod === difference.subject && setting === imageSetting,
+    );
     const fault = faults.get(difference);
     if (fault !== undefined) {
       const partial = partialRepair(difference, fault, riskyIn);
       const pod = difference.part === "manifest" ? (partial ?? at.declared.staticPods[difference.subject]) : undefined;
       const repair = (isJsonObject(pod) && withoutUnprovenEdit(at, difference.subject, pod, nodes, applied)) || partial;
-      return { ...difference, kind: "fault", repair, isSuspected: fault.isSuspected };
+      const repairOnNewVersion = isNewer ? repairRejected(difference, fault, facts.guarded) : undefined;
+      return { ...difference, kind: "fault", repair, repairOnNewVersion, isSuspected: fault.isSuspected };
     }
-    const isNewer = facts.guarded.some(
-      ({ node, pod, setting }) => node === at.node.node && pod === difference.subject && setting === imageSetting,
-    );
     const isWanted = edits.has(difference) || (difference.changes.some(isVersionChange) && !isNewer);
     const awaited = difference.part === "attributes" ? [] : difference.readers.filter((pod) => undecided.includes(pod));
     if (!isRisky(difference))
@@ -81,6 +82,15 @@ export function classify(
         : refuseRevert([difference], riskyIn(difference), { isDoubtful, lost: lost.get(difference) });
     return { ...difference, kind: "working-change", ifDeliberate, awaited };
   });
+}
+
+/** Repairs only what a program has rejected. Any other difference may have come with the new version. */
+function repairRejected(difference: Difference, fault: Fault, guarded: readonly LiveChange[]): JsonObject | undefined {
+  const isFaulty = (change: PropertyChange): boolean =>
+    fault.isFaulty(change) && !hasOwnRule(change, difference, guarded);
+  if (fault.isGuess || fault.isSuspected || !difference.changes.some(isFaulty)) return undefined;
+  const repair = partialRepair(difference, { ...fault, isFaulty }, (_difference, changes = []) => changes);
+  return isJsonObject(repair) ? repair : undefined;
 }
 
 /** An added volume goes with the reverted flag that points into it, unless a flag that stays does so too. */

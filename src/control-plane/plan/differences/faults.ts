@@ -28,6 +28,8 @@ export interface Fault {
   readonly isFaulty: (change: PropertyChange) => boolean;
   /** For a faulty list with items that may work: its value without the faulty items. */
   readonly pruned?: (change: PropertyChange) => string | undefined;
+  /** True if nothing blames a setting, and the ordinary ones are reverted in case they are the cause. */
+  readonly isGuess?: true;
   /** True if the only evidence is a failed API request, which may still pass by itself. */
   readonly isSuspected?: true;
 }
@@ -87,7 +89,7 @@ export function findFaults(
     if (isExplained(at, component, suspects, faults) || suspects.some(isBeingLoaded)) continue;
     for (const difference of suspects) {
       const isFaulty = (change: PropertyChange): boolean => isOrdinary(change, difference);
-      if (difference.changes.some(isFaulty)) faults.set(difference, { isFaulty });
+      if (difference.changes.some(isFaulty)) faults.set(difference, { isFaulty, isGuess: true });
     }
   }
   const [suspected] = faults.size > 0 ? [] : blamedBy(failures.ofRequests);

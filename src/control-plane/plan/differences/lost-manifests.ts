@@ -39,6 +39,7 @@ export function withLostManifests(
   { nodes, applied, keptPods }: LostFacts,
 ): readonly Decision[] {
   const held = decisions.filter(({ part, ifDeliberate }) => part === "manifest" && ifDeliberate !== undefined);
+  const newer = decisions.filter(({ part, objections }) => part === "manifest" && objections.length > 0);
   return decisions.map((own) => {
     const { at, part, subject: pod, answer, guarded } = own;
     if (part !== "manifest" || answer !== "apply" || own.repair !== undefined || !isLost(at, pod)) return own;
@@ -47,7 +48,10 @@ export function withLostManifests(
     // A peer that was down when the manifest was held may have shown since that the declared one works.
     const isAtStake = (change: PropertyChange): boolean =>
       !hasOwnRule(change, own, guarded) && !isOrdinaryDrift(change, own, nodes);
-    const kept = earlier && podChanges(earlier, declared).some(isAtStake) ? earlier : fromWorkingCopy(own, held, nodes);
+    // A pod that comes back on a newer version needs what came with that version.
+    const copies = own.objections.length > 0 ? [...held, ...newer] : held;
+    const kept =
+      earlier && podChanges(earlier, declared).some(isAtStake) ? earlier : fromWorkingCopy(own, copies, nodes);
     const repair = withoutUnprovenEdit(at, pod, kept ?? declared, nodes, applied) ?? kept;
     return repair === undefined ? own : { ...own, kind: "fault", repair };
   });

@@ -51,11 +51,13 @@ describe("a live version that is newer than the declared one", function () {
   for (const count of [1, 3] as const)
     for (const pod of ["etcd", "kube-apiserver"])
       for (const [title, breakIt] of Object.entries(breakages))
-        it(`is not replaced on ${count} nodes where the manifest of ${pod} ${title}`, async () => {
+        it(`is kept on ${count} nodes where the manifest of ${pod} ${title}`, async () => {
           const site = await Site.adopted(count);
           site.onEach(upgraded);
           site.inject(breakIt("cp-0", pod));
-          expect(writesOf((await site.up()).applied)).to.deep.equal([]);
+          const isRebuilt = pod !== "etcd" && !title.includes("tag");
+          expect(writesOf((await site.up()).applied)).to.deep.equal(isRebuilt ? [`cp-0 ${pod}`] : []);
+          if (isRebuilt) expect(site.live("cp-0", pod)).to.contain(newTags.kubernetes);
           site.updateDeclaration();
           await site.settles();
           expect(site.live("cp-0", pod)).to.contain(pod === "etcd" ? newTags.etcd : newTags.kubernetes);
