@@ -9,6 +9,7 @@ import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { componentOfService } from "../../../nodes/declaration";
 import { isFileDrift } from "../../../nodes/files/drift";
 import { diffFile } from "../../../nodes/files/formats";
+import { isUnitFile } from "../../../nodes/files/readers";
 import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { isSameSetting } from "../../../nodes/plan/pod-diff";
 import type { Objection } from "../change";
@@ -142,7 +143,7 @@ export function refuseRevert(
     message: `node ${where}: not reverting ${what}${named}: the change may be deliberate${failure}`,
     nextStep: isDoubtful
       ? advice`${repair} on the node, and run ${commandFor({ kind: "up" })}`
-      : advice`to keep the change, run ${commandFor({ kind: "update-declaration" })}`,
+      : advice`to keep the change, ${loadFirst(differences[0])}run ${commandFor({ kind: "update-declaration" })}`,
   };
   const summary = `revert ${what}${named}, although the change may be deliberate`;
   const file = declaredAt(at, subject);
@@ -152,6 +153,15 @@ export function refuseRevert(
       ? { kind: "revert-file", where, facts: fileFacts(at.node, subject, file), summary }
       : { kind: "revert-change", where, facts: { changed }, summary };
   return { blocker: refusal, risk };
+}
+
+/** `capture --update` adopts a file only after its readers have loaded it. Only the kubelet restarts without a risk to votes or pods. */
+function loadFirst({ at, subject, readers, isUntried }: Difference): string {
+  if (isUntried !== true) return "";
+  const names = readers.join(" and ");
+  const reload = isUnitFile(subject) ? "systemctl daemon-reload && " : "";
+  const restart = names === "kubelet" ? `run \`${reload}systemctl restart kubelet\`` : `restart ${names}`;
+  return `${restart} on ${at.node.node}, then `;
 }
 
 function listText(items: readonly string[]): string {

@@ -158,6 +158,15 @@ describe("declared files and deliberate change", function () {
     expect(text()).to.contain("maxPods: 50");
   });
 
+  it("advises a restart before the capture of a change that the kubelet has not loaded", () => {
+    const commands = () => String(site.preview().blockers[0].nextStep).split(";")[0].match(/`.*?`/g);
+    site.inject({ ...setPods(20), to: "110\nserializeImagePulls: false" });
+    expect(commands()).to.deep.equal(["`systemctl restart kubelet`", "`quorate capture --update`"]);
+    site.inject(restart);
+    expect(commands()).to.deep.equal(["`quorate capture --update`"]);
+    expect(update()).to.deep.equal([]);
+  });
+
   it("adopts no file that is not loaded, stops its reader or is lost [guard: adopt-unproven-file]", () => {
     const before = site.controlPlane;
     for (const [fault, kind] of [
