@@ -6,7 +6,7 @@ import { memoized } from "../../core/memoized";
 import { answered } from "../../etcd/observation";
 import { retiredNodeOf } from "../../etcd/retired";
 import { imageSetting, type LastApplied } from "../../nodes/live-change";
-import { type NodeObservation, valueIn } from "../../nodes/observation";
+import { containersOf, type NodeObservation, valueIn } from "../../nodes/observation";
 import { podChanges } from "../../nodes/plan/drift";
 import { podEvidence } from "../../nodes/plan/pod-health";
 import { controlPlaneComponents } from "../../nodes/pod";
@@ -104,7 +104,9 @@ function isRepairable(change: Change, run: RunFacts): boolean {
   const { at, subject, objections } = change;
   if (!controlPlaneComponents.includes(subject)) return false;
   const live = keptPod(at.node, subject);
-  if (live === undefined) return objections.every(isOfUpgrade);
+  // A pod that still runs may have its manifest under another name.
+  const isDown = containersOf(at.node, subject)?.every(({ state }) => state !== "running") === true;
+  if (live === undefined) return isDown && objections.every(isOfUpgrade);
   if (!objections.every((own) => isOnNode(own) && !isOfImage(own))) return false;
   if (podEvidence(at.node, subject) === undefined) return false;
   return podChanges(live, withLiveFlags({ ...change, repair: undefined }, run)).length > 0;
