@@ -121,6 +121,17 @@ function isolatedMajority(planning: Planning, restore: EtcdRestore): readonly Et
   return isolated.length >= (state.votesNeeded ?? Infinity) ? isolated : [];
 }
 
+/** The refusals of a restore that say nothing against its source. */
+const nodeProblems: readonly EtcdBlocker["reason"][] = [
+  "etcd-disk-full",
+  "etcd-node-unready",
+  "etcd-restore-node",
+  "etcd-restore-tool",
+  "etcd-no-snapshot",
+  "etcd-tool-failure",
+  "etcd-certificates",
+];
+
 function planLost(planning: Planning, state: LostQuorum): MembersPlan {
   const restore = openedRestore(planning.input.etcd);
   const { canBeStarted, wholeNodes = [], votesNeeded = 0 } = state;
@@ -128,9 +139,9 @@ function planLost(planning: Planning, state: LostQuorum): MembersPlan {
     if (restore === undefined || mustStartFirst(planning, state, restore))
       return startIntactMembers(planning, wholeNodes);
     const restoring = planRestore(planning, restore);
-    // If the members were stopped for this restore, starting them would undo that, and hide that the restore only needs disk space.
-    const needsSpace = restoring.blockers.some(({ reason }) => reason === "etcd-disk-full") && hasVariants(planning);
-    return restoring.steps.length > 0 || needsSpace ? restoring : startIntactMembers(planning, wholeNodes);
+    // If the members were stopped for this restore, starting them would undo that, and hide what the operator must fix on a node.
+    const needsFix = restoring.blockers.some(({ reason }) => nodeProblems.includes(reason)) && hasVariants(planning);
+    return restoring.steps.length > 0 || needsFix ? restoring : startIntactMembers(planning, wholeNodes);
   }
   if (restore !== undefined) return planRestore(planning, restore);
   const blockers = [lostBlocker(planning), ...memberBlockers(planning, ["unreachable", "moved"])];
