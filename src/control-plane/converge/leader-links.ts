@@ -1,9 +1,11 @@
-// Checks the links of the next leader before the leadership moves. A follower that reaches only the current leader looks healthy, and would
-// have no leader afterwards. The links are part of the diagnostics, which take a probe of their own, so no plan knows them.
+// Checks the links of the next leader before the leader hands over or is removed. A follower that reaches only the leader looks healthy,
+// and would have no leader afterwards. The links are part of the diagnostics, which take a probe of their own, so no plan
+// knows them.
 
 import { lostPeers } from "../../causes/etcd/peer-links";
 import { type NodeFacts, nodeFacts } from "../../causes/node-facts";
 import { advice, quorate } from "../../core/advice";
+import { isSameId } from "../../etcd/member-id";
 import { isRetired } from "../../etcd/retired";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -12,7 +14,7 @@ import { type ChangeStep, stepKey } from "../step";
 import { roundSections } from "./freshness";
 
 export class LeaderLinks {
-  /** The move whose links were good at the last call. */
+  /** The step whose links were good at the last call. */
   private cleared: string | undefined;
 
   constructor(
@@ -25,27 +27,22 @@ export class LeaderLinks {
     const isCleared = this.cleared === stepKey(step);
     this.cleared = undefined;
     const { etcd } = this.controlPlane;
-    if (isCleared || step.kind !== "etcdMoveLeader" || etcd === undefined) return undefined;
-    const { node: leader, subject: transferee } = step;
-    const followers = (plan.etcd?.assessment.quorum?.nodes ?? []).filter(
-      (node) => node !== leader && node !== transferee && !isRetired(etcd, node),
-    );
-    if (followers.length === 0) return undefined;
-    const [next, ...others] = await Promise.all([transferee, ...followers].map((node) => this.read(node)));
-    const lost =
-      next === undefined
-        ? []
-        : lostPeers(
-            next,
-            others.filter((other) => other !== undefined),
-          );
-    // guard: move-leader-out-of-reach
-    if (lost.length > 0)
-      return refusal(
-        leader,
-        transferee,
-        lost.map(({ node }) => node),
-      );
+    const quorum = plan.etcd?.assessment.quorum;
+    if (isCleared || etcd === undefined || quorum === undefined) return undefined;
+    const transferee = step.kind === "etcdMoveLeader" ? step.subject : undefined;
+    // A leader that cannot hand over is removed as it is. Any follower may then win the election.
+    const isRemoved = step.kind === "etcdRemoveMember" && isSameId(step.memberId, quorum.leaderId);
+    if (transferee === undefined && !isRemoved) return undefined;
+    const leader = plan.etcd?.assessment.members.find(({ isLeader }) => isLeader)?.node;
+    const names = quorum.nodes.filter((node) => node === transferee || (node !== leader && !isRetired(etcd, node)));
+    if (names.length < 2) return undefined;
+    const followers = (await Promise.all(names.map((node) => this.read(node)))).filter((own) => own !== undefined);
+    for (const next of followers.filter(({ node }) => isRemoved || node === transferee)) {
+      const others = followers.filter((other) => other !== next);
+      const lost = lostPeers(next, others).map(({ node }) => node);
+      // guard: move-leader-out-of-reach
+      if (lost.length > 0) return refusal(step.node, next.node, lost);
+    }
     this.cleared = stepKey(step);
     return "observe-again";
   }
@@ -56,12 +53,12 @@ export class LeaderLinks {
   }
 }
 
-function refusal(leader: string, transferee: string, lost: readonly string[]): Blocker {
+function refusal(where: string, transferee: string, lost: readonly string[]): Blocker {
   const names = lost.join(" and ");
   return {
     reason: "etcd-member-isolated",
-    where: leader,
-    message: `the leadership stays on ${leader}: ${transferee} would take over, but it has no working peer link to ${names}`,
+    where,
+    message: `the leader is left unchanged: ${transferee} could take over, but it has no working peer link to ${names}`,
     nextStep: advice`restore connectivity between ${transferee} and ${names} on the peer port, then run ${quorate("up")}`,
     nextActions: [...lost, transferee].map((node) => ({ kind: "fix-node", node, problem: "network" })),
   };

@@ -40,7 +40,7 @@ for (const { name, open, declare } of sites)
       await waitUntil("etcd reports the link", isReported, { deadlineMs: 120_000 });
       await project.succeed("retire", leader.name, "--stack", project.stack);
 
-      expect(expectExit(await project.up(), 3)).to.contain(`the leadership stays on ${leader.name}`);
+      expect(expectExit(await project.up(), 3)).to.contain("the leader is left unchanged");
       for (const host of lab.hosts) await lab.etcdctl("get no-such-key", host);
 
       await one.run("iptables -F");
