@@ -1,7 +1,9 @@
 // Deliberately broken etcd planners, at least one for each safety rule. The default search must catch each with the expected
 // checker.
 
+import { mock } from "node:test";
 import { expect } from "chai";
+import { LeaderLinks } from "../../../../src/control-plane/converge/leader-links";
 import type { EtcdPlanner } from "../../../../src/control-plane/plan/propose/etcd";
 import type { EtcdNodeView } from "../../../../src/etcd/assessment";
 import type { EtcdPlan } from "../../../../src/etcd/etcd-plan";
@@ -466,7 +468,10 @@ describe("a deliberately broken etcd planner", function () {
       const { subject, world } = setUpScenario(
         scenarioSchema.parse({ version: 1, name: "broken", title: "x", ...scenario }),
       );
-      const found = await rehearse({ ...subject, planEtcd: planner, skipsGate: true }, world);
+      // Like the gate, the check of the links would keep a broken plan from the checkers. Real etcd reports a cut link only after a while.
+      const links = mock.method(LeaderLinks.prototype, "check", async () => undefined);
+      const rehearsed = rehearse({ ...subject, planEtcd: planner, skipsGate: true }, world);
+      const found = await rehearsed.finally(() => links.mock.restore());
       const checkers = found.failures.flatMap((failure) => failure.violations.map((one) => one.checker));
       expect(checkers).to.include(checker);
       expect((await rehearse(subject, world)).failures, "the real planner in the same scenario").to.deep.equal([]);
