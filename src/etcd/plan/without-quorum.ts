@@ -118,7 +118,8 @@ function isolatedMajority(planning: Planning, restore: EtcdRestore): readonly Et
   const { clusterState: state } = later.assessment;
   if (state.kind !== "quorum-lost" || !state.canBeStarted || !mustStartFirst(later, state, restore)) return [];
   const isolated = memberBlockers(later, ["isolated"]);
-  return isolated.length >= (state.votesNeeded ?? Infinity) ? isolated : [];
+  // One member alone has no peer that a repaired network would bring back.
+  return isolated.length >= Math.max(2, state.votesNeeded ?? Infinity) ? isolated : [];
 }
 
 /** The refusals of a restore that say nothing against its source. */
