@@ -88,8 +88,8 @@ function isOfUpgrade(objection: Objection): boolean {
 }
 
 /**
- * Returns the upgraded Pod with the declared settings that it has lost and without those that it rejects, if there are any. A declared
- * rollback is no upgrade, and kubeadm may still take back one that has yet to start.
+ * Repairs an upgraded Pod: restores the declared settings that the upgrade dropped, and reverts the settings that the component rejects.
+ * Returns undefined if nothing needs repair. A declared rollback is not an upgrade, and kubeadm may still undo an upgrade that has not started.
  */
 function mergedUpgrade({ at, subject, objections, repairOnNewVersion }: Change): JsonObject | undefined {
   const isNewer = objections.some((own) => isOnNode(own) && isOfUpgrade(own));
