@@ -56,6 +56,11 @@ export function lostPeers(from: NodeFacts, peers: readonly NodeFacts[]): readonl
   return peers.filter((to) => (listsPeers(from) && !isActivePeer(from, to)) || recurringError(from, to) !== undefined);
 }
 
+/** Checks whether a broken link would show. etcd 3.3 lists no peers, and a log line counts only if the member's uptime is known. */
+export function showsLinks(node: NodeFacts): boolean {
+  return listsPeers(node) || (node.clues.metrics?.events !== undefined && uptimeOf(node) >= 0);
+}
+
 const uptimeOf = ({ clues }: NodeFacts): number => clues.metrics?.uptimeSeconds ?? -1;
 
 function linksAmong(nodes: readonly NodeFacts[], uptimeSecondsMin: number): readonly Omit<BrokenLink, "error">[] {

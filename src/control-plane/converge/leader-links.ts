@@ -2,7 +2,7 @@
 // and would have no leader afterwards. The links are part of the diagnostics, which take a probe of their own, so no plan
 // knows them.
 
-import { lostPeers } from "../../causes/etcd/peer-links";
+import { lostPeers, showsLinks } from "../../causes/etcd/peer-links";
 import { type NodeFacts, nodeFacts } from "../../causes/node-facts";
 import { advice, quorate } from "../../core/advice";
 import { isSameId } from "../../etcd/member-id";
@@ -37,6 +37,9 @@ export class LeaderLinks {
     const names = quorum.nodes.filter((node) => node === transferee || (node !== leader && !isRetired(etcd, node)));
     if (names.length < 2) return undefined;
     const followers = (await Promise.all(names.map((node) => this.read(node)))).filter((own) => own !== undefined);
+    const unseen = names.find((name) => !followers.some((own) => own.node === name && showsLinks(own)));
+    // guard: move-leader-over-unseen-links
+    if (unseen !== undefined) return unseenRefusal(step.node, unseen);
     for (const next of followers.filter(({ node }) => isRemoved || node === transferee)) {
       const others = followers.filter((other) => other !== next);
       const lost = lostPeers(next, others).map(({ node }) => node);
@@ -51,6 +54,16 @@ export class LeaderLinks {
     const seen = await this.observe(node, { sections: roundSections(false), withClues: true });
     return seen.kind === "observed" ? nodeFacts(seen, new Set(), this.controlPlane.manifestDirectory) : undefined;
   }
+}
+
+function unseenRefusal(where: string, node: string): Blocker {
+  return {
+    reason: "etcd-unknown",
+    where,
+    message: `the leader is left unchanged: the peer links of ${node} are unknown, because neither etcd's metrics nor its log could be read there`,
+    nextStep: advice`run ${quorate("up")} again; if they stay unreadable, check that the followers reach each other, and move the leadership with \`etcdctl move-leader\``,
+    nextActions: [{ kind: "retry" }],
+  };
 }
 
 function refusal(where: string, transferee: string, lost: readonly string[]): Blocker {

@@ -41,7 +41,10 @@ export const etcdMetricsSchema = z.object({
   blockedSeconds: z.number().optional().describe("One disk operation was seen to hang for at least this long."),
   restoredAtSeconds: z.number().optional().describe("When `snapshot restore` created the data directory, if it did."),
   exitError: z.string().optional().describe("The log line with which etcd last exited, if that was recent."),
-  events: z.array(eventSchema).optional().describe("From the last two minutes of etcd's log, newest first."),
+  events: z
+    .array(eventSchema)
+    .optional()
+    .describe("From the last two minutes of etcd's log, newest first. Absent if no log was found."),
 });
 
 export type EtcdMetrics = Readonly<z.infer<typeof etcdMetricsSchema>>;

@@ -36,6 +36,25 @@ describe("a saved episode", () => {
     expect(describeEpisode(played).join("\n")).to.contain("up refused (etcd-member-isolated)");
   });
 
+  for (const [what, hide] of Object.entries({
+    "their probe fails": ({ node }) => ({ kind: "unreachable", node, reason: "timed out" }),
+    "neither metrics nor a log is found": (seen) => ({ ...seen, clues: { metrics: { kind: "seen", value: {} } } }),
+  }))
+    it(`keeps the leader if the followers' links are unknown because ${what} [guard: move-leader-over-unseen-links]`, async () => {
+      const played = await playEpisode(saved("follower-behind-the-leader"), {
+        converge: ({ nodes, ...options }) => {
+          const observe = async (node, wish) => {
+            const seen = await nodes.observe(node, wish);
+            return wish?.withClues && seen.kind === "observed" ? hide(seen) : seen;
+          };
+          return converge({ ...options, nodes: { ...nodes, observe } });
+        },
+      });
+      const story = describeEpisode(played).join("\n");
+      expect(story).to.contain("up refused (etcd-unknown): the leader is left unchanged");
+      expect(story).not.to.match(/etcdMoveLeader on [\w-]+$/m);
+    });
+
   it("has two serving clusters if old IDs leave out partitioned machines (one-cluster-serves)", async () => {
     restoreDefects[3].putBack();
     const { violations } = await playEpisode(saved("ids-of-an-earlier-outage"));

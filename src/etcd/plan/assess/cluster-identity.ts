@@ -115,7 +115,11 @@ function findSuccessor(
   const held = heldClusters(views);
   if (recorded === undefined || held.every((id) => isSameId(id, recorded))) return undefined;
   // The members that a restore has left out may come back, and an outdated state takes them for the cluster.
-  const isBack = views.some((view) => clusterHeldBy(view.etcd) === recorded && !view.etcd.service.isPaused);
+  // `up` stops them before it replaces them, so a stopped one counts too while another cluster serves.
+  const isOtherServing = views.some((view) => view.etcd.read.kind === "seen" && clusterHeldBy(view.etcd) !== recorded);
+  const isBack = views.some(
+    (view) => clusterHeldBy(view.etcd) === recorded && (isOtherServing || !view.etcd.service.isPaused),
+  );
   const ended = views.flatMap(({ lastRestore }) =>
     isBack && lastRestore?.replaced?.clusterId === recorded ? lastRestore.name : [],
   );

@@ -19,6 +19,7 @@ export function parseEtcdMetrics(stdout: string): EtcdMetrics {
     return /^\d{1,15}$/.test(value) ? Number(value) : undefined;
   };
   const nowSeconds = numberOf("now");
+  const log = textOf("log");
   const first = parseSamples(textOf("metrics"));
   return knownFields({
     uptimeSeconds: numberOf("uptime"),
@@ -26,7 +27,7 @@ export function parseEtcdMetrics(stdout: string): EtcdMetrics {
     blockedSeconds: numberOf("blocked"),
     restoredAtSeconds: numberOf("restored"),
     exitError: textOf("exit") || undefined,
-    events: nowSeconds === undefined ? undefined : parseEtcdEvents(textOf("log"), nowSeconds),
+    events: nowSeconds === undefined || log === "" ? undefined : parseEtcdEvents(log, nowSeconds),
   });
 }
 
