@@ -14,6 +14,8 @@ export interface Objection {
   readonly risk?: Risk;
   /** The live setting to copy into the declaration, if that would end the objection. */
   readonly change?: LiveChange;
+  /** True if the node's pod is known to need that setting, so a manifest that has it may be written and started. */
+  readonly isNeeded?: boolean;
 }
 
 export interface Change extends Difference {

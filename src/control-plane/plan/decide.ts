@@ -11,7 +11,7 @@ import { podChanges } from "../../nodes/plan/drift";
 import { podEvidence } from "../../nodes/plan/pod-health";
 import { controlPlaneComponents } from "../../nodes/pod";
 import type { Change, Decision, Objection } from "./change";
-import { adoptChange } from "./changes/adopt";
+import { adoptChange, hasLiveValue } from "./changes/adopt";
 import { keptPod } from "./changes/live-pod";
 import { isUpgraded, mergeUpgrade } from "./changes/upgrade-merge";
 import { isVersionChange } from "./differences/difference";
@@ -99,14 +99,17 @@ function mergedUpgrade({ at, subject, objections, repairOnNewVersion }: Change):
   return merged === live ? undefined : merged;
 }
 
-/** A failing component whose only objections are about its own flags is repaired with those flags. A lost one comes back on the new version. */
+/** A pod that is down is repaired with the live version and flags that it needs. Holding it would keep nothing but the outage. */
 function isRepairable(change: Change, run: RunFacts): boolean {
   const { at, subject, objections } = change;
-  if (!controlPlaneComponents.includes(subject)) return false;
   const live = keptPod(at.node, subject);
   // A pod that still runs may have its manifest under another name.
   const isDown = containersOf(at.node, subject)?.every(({ state }) => state !== "running") === true;
-  if (live === undefined) return isDown && objections.every(isOfUpgrade);
+  const lacksImage = objections.some(
+    ({ change: own }) => own?.setting === imageSetting && !hasLiveValue(live ?? {}, own),
+  );
+  if (live === undefined || lacksImage) return isDown && objections.every(({ isNeeded }) => isNeeded);
+  if (!controlPlaneComponents.includes(subject)) return false;
   if (!objections.every((own) => isOnNode(own) && !isOfImage(own))) return false;
   if (podEvidence(at.node, subject) === undefined) return false;
   return podChanges(live, withLiveFlags({ ...change, repair: undefined }, run)).length > 0;
@@ -114,7 +117,8 @@ function isRepairable(change: Change, run: RunFacts): boolean {
 
 function withLiveFlags({ at, subject, repair, objections }: Change, { observations }: RunFacts): JsonObject {
   const declared = at.declared.staticPods[subject] ?? {};
-  const wanted = isJsonObject(repair) ? repair : declared;
+  const upgraded = objections.some(isOfImage) ? keptPod(at.node, subject) : undefined;
+  const wanted = upgraded ?? (isJsonObject(repair) ? repair : declared);
   const kept = objections.reduce((pod, { change }) => (change ? adoptChange(pod, change, observations) : pod), wanted);
   return objections.some(isOfImage) ? mergeUpgrade(kept, declared) : kept;
 }

@@ -8,7 +8,7 @@ import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { isAboutPod } from "../step";
 import { type Decision, keyOf } from "./change";
-import { mapPods } from "./changes/adopt";
+import { hasLiveValue, mapPods } from "./changes/adopt";
 import { awaitKeptPods } from "./changes/kept-pods";
 import type { Comparison } from "./changes/live-changes";
 import { keptPod, manifestPod, type PodContainer } from "./changes/live-pod";
@@ -92,13 +92,19 @@ function fileChoiceOf(decision: Decision): readonly FileChoice[] {
   return kind === "working-change" ? [{ ...place, revert: wasRisky ? "risky" : "ordinary" }] : [];
 }
 
-/** Returns node -> why its member must not get the declared Pod. */
+/** Returns node -> why its member must not be started. */
 function heldMembers(manifests: readonly Decision[], { places }: Comparison): Readonly<Record<string, ChangeBlocker>> {
   const ofEtcd = places.filter(({ family, declaredPod }) => family === "etcd" || isEtcdPod(declaredPod));
   return Object.fromEntries(
     manifests
       .filter((own) => ofEtcd.some((place) => isAbout(own, place)))
-      .flatMap(({ at, objections: [first] }) => (first === undefined ? [] : [[at.node.node, first.blocker]])),
+      .flatMap((own) => {
+        const target = targetOf(own) ?? {};
+        const unmet = own.objections.find(
+          ({ change, isNeeded }) => !(isNeeded && change && hasLiveValue(target, change)),
+        );
+        return unmet === undefined ? [] : [[own.at.node.node, unmet.blocker]];
+      }),
   );
 }
 

@@ -6,6 +6,7 @@ import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { type NodeObservation, observedNode } from "../../../nodes/observation";
 import { containersIn } from "../../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../../declaration";
+import { flagValues } from "./flag-rules";
 import { containerNamed, manifestPod } from "./live-pod";
 
 /** Returns the declaration with the live images and flags, and with the volumes that those flags may need. */
@@ -60,6 +61,12 @@ export function adoptChange(pod: JsonObject, change: LiveChange, observations: r
     },
     { volumes: [...volumes, ...added] },
   );
+}
+
+/** Checks whether the Pod already has the live value. */
+export function hasLiveValue(pod: JsonObject, { container, setting, live }: LiveChange): boolean {
+  const own = containerNamed(pod, container) ?? {};
+  return String(setting === imageSetting ? own.image : flagValues(own, setting)) === String(live);
 }
 
 /** Builds a substitute for a lost manifest. It mounts each file that the flag names, unless the declared Pod already mounts that file. */

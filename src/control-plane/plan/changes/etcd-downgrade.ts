@@ -30,7 +30,7 @@ export function describeDowngrade(version: Version, data: Version | undefined): 
   return `etcd ${minorText(version)} cannot start on data from etcd ${minorText(data)} ("invalid downgrade")`;
 }
 
-function storedVersion(member: EtcdObservation | undefined): Version | undefined {
+export function storedVersion(member: EtcdObservation | undefined): Version | undefined {
   return parseVersion(member?.data.clusterVersion ?? "");
 }
 

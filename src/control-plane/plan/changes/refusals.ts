@@ -2,7 +2,6 @@
 // without consent.
 
 import { advice, commandFor, doing, quorate } from "../../../core/advice";
-import { knownFields } from "../../../core/known-fields";
 import { minorsAhead, minorText, newestOf, parseVersion, type Version } from "../../../core/version";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { versionedImage } from "../../../nodes/image";
@@ -10,7 +9,7 @@ import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
 import type { Objection } from "../change";
 import { findDataSwitch } from "./data-switch";
-import { describeDowngrade, etcdDataVersion } from "./etcd-downgrade";
+import { describeDowngrade, etcdDataVersion, storedVersion } from "./etcd-downgrade";
 import { type Comparison, type Reversal, relatedImages, riskOf, subjectOf } from "./live-changes";
 import { isBeingUpgraded, type PodContainer } from "./live-pod";
 
@@ -41,7 +40,7 @@ export function refuseDataSwitches({ controlPlane, places }: Comparison): readon
 }
 
 function refuseReversal(reversal: Reversal, { places }: Comparison): HeldManifest {
-  const { place, change, isDeclared } = reversal;
+  const { place, change, isDeclared, isInferred } = reversal;
   const { node, setting, risk } = change;
   const isImage = setting === imageSetting;
   const declaredFlag = change.declared.length === 0 ? "does not set it" : "has a different value";
@@ -60,8 +59,15 @@ function refuseReversal(reversal: Reversal, { places }: Comparison): HeldManifes
       message: `node ${node}: ${describeLive(reversal)}${origin}, but the declaration ${declared}; refusing to revert it because ${risk}`,
       nextStep: advice`to keep it, ${keep}`,
     },
-    ...(canUpdate ? { change } : {}),
+    ...(canUpdate ? { change, isNeeded: !isDeclared && !isInferred && !wouldUpgradeData(place, change) } : {}),
   };
+}
+
+/** A member may be the last one with etcd's older minor version. With a peer's image, it would upgrade the data for good. */
+function wouldUpgradeData({ family, node }: PodContainer, { setting, seenOn, live }: LiveChange): boolean {
+  if (family !== "etcd" || setting !== imageSetting || seenOn === node.node) return false;
+  const [image, stored] = [versionedImage(live[0]), storedVersion(valueIn(node.etcd))];
+  return image !== undefined && stored !== undefined && minorsAhead(image.version, stored) > 0;
 }
 
 function describeLive({ change: { node, pod, setting, seenOn }, from, isInferred }: Reversal): string {
@@ -92,7 +98,7 @@ function refuseDowngrade(
     message: `node ${node}: refusing to write or start the declared ${place.pod} manifest: ${why}${image}`,
     nextStep: change === undefined ? `declare an etcd ${minorText(data)} image` : update,
   };
-  return { place, blocker, ...knownFields({ change }) };
+  return { place, blocker, ...(change && { change, isNeeded: !wouldUpgradeData(place, change) }) };
 }
 
 /**

@@ -44,18 +44,17 @@ describe("encryption at rest that was turned on after the capture", function () 
     expect(plan.problems.map(({ about }) => about)).not.to.contain(apiServer);
   });
 
-  it("prevents a missing manifest from being written without the flag [guard: hold-refused-pods]", async () => {
+  it("comes back from a peer when a node has lost its manifest", async () => {
     const site = await encryptedSite(3);
     site.inject(removed("cp-2", apiServer));
-    const { applied, plan } = await site.up();
-    expect(applied).to.deep.equal([]);
-    expect(plan.outdated?.find(({ node }) => node === "cp-2")).to.include({ seenOn: "cp-0" });
+    const { applied, failures } = await site.up();
+    expect([writesOf(applied), failures]).to.deep.equal([[`cp-2 ${apiServer}`], []]);
+    expect(site.live("cp-2", apiServer)).to.contain(encryption);
     site.updateDeclaration();
     await site.settles();
-    expect(site.live("cp-2", apiServer)).to.contain(encryption);
   });
 
-  it("is read from etcd's data when the only node has lost its manifest and its container", async () => {
+  it("is read from etcd's data when the only node has lost its manifest and its container [guard: hold-refused-pods]", async () => {
     const site = await encryptedSite(1);
     site.inject(removed("cp-0", apiServer));
     const { applied, plan } = await site.up();

@@ -55,12 +55,11 @@ describe("a live version that is newer than the declared one", function () {
           const site = await Site.adopted(count);
           site.onEach(upgraded);
           site.inject(breakIt("cp-0", pod));
-          const isRebuilt = pod !== "etcd" && !title.includes("tag");
-          expect(writesOf((await site.up()).applied)).to.deep.equal(isRebuilt ? [`cp-0 ${pod}`] : []);
-          if (isRebuilt) expect(site.live("cp-0", pod)).to.contain(newTags.kubernetes);
-          site.updateDeclaration();
-          await site.settles();
+          const { applied, failures } = await site.up();
+          expect([writesOf(applied), failures]).to.deep.equal([[`cp-0 ${pod}`], []]);
           expect(site.live("cp-0", pod)).to.contain(pod === "etcd" ? newTags.etcd : newTags.kubernetes);
+          site.updateDeclaration();
+          expect(writesOf((await site.settles()).applied)).to.deep.equal([]);
         });
 
   for (const pod of ["etcd", ...controlPlaneComponents])
@@ -74,14 +73,22 @@ describe("a live version that is newer than the declared one", function () {
       expect(site.live("cp-1", pod)).to.contain(pod === "etcd" ? oldTags.etcd : oldTags.kubernetes);
     });
 
-  it("keeps a wiped member from being replaced by an older etcd", async () => {
+  it("is not given to a lost etcd manifest, if that would upgrade the last member", async () => {
+    const site = await Site.adopted();
+    site.onEach(upgraded, ["cp-0", "cp-1"]);
+    site.inject({ kind: "owner-upgraded", node: "cp-2", kubernetes: newTags.kubernetes });
+    site.inject(removed("cp-2", "etcd"));
+    expect(writesOf((await site.up()).applied)).to.deep.equal([]);
+  });
+
+  it("is the one with which a wiped member is replaced", async () => {
     const site = await Site.adopted();
     site.onEach(upgraded);
     site.inject({ kind: "etcd-data-lost", node: "cp-1", state: "empty" });
-    expect((await site.up()).applied).to.deep.equal([]);
-    site.updateDeclaration();
-    expect(writesOf((await site.settles()).applied)).to.contain("cp-1 etcd");
+    expect(writesOf((await site.up()).applied)).to.contain("cp-1 etcd");
     expect(site.live("cp-1", "etcd")).to.contain(newTags.etcd);
+    site.updateDeclaration();
+    expect((await site.settles()).applied).to.deep.equal([]);
   });
 
   it("is kept while the kubelet is down, and the kubelet is started", async () => {
@@ -168,9 +175,10 @@ describe("a rollback", function () {
     site.onEach((node) => ({ kind: "owner-upgraded", node, etcd: newTags.etcd }));
     site.inject(edited("cp-1", "etcd", newTags.etcd, oldTags.etcd));
     expect(site.world.etcd?.nodes["cp-1"]?.exit).to.contain("invalid downgrade");
-    expect((await site.up()).applied).to.deep.equal([]);
-    site.updateDeclaration();
     site.world = { ...site.world, incidents: [] };
-    expect((await site.settles()).applied.map(({ kind }) => kind)).not.to.contain("etcdArchiveData");
+    expect((await site.up()).applied.map(({ kind }) => kind)).not.to.contain("etcdArchiveData");
+    expect(site.live("cp-1", "etcd")).to.contain(newTags.etcd);
+    site.updateDeclaration();
+    expect((await site.settles()).applied).to.deep.equal([]);
   });
 });
