@@ -45,8 +45,10 @@ describe("a real kubeadm upgrade of three nodes, which is killed and started aga
     await upgrade.expectRecovery();
   });
 
-  it("is in sync on the new version once kubeadm has finished", async () => {
-    for (const host of site.lab.hosts.slice(1)) await upgrade.upgrade(host);
+  // It also runs alone. The printed commands restart and capture one kubelet after the other.
+  it("is in sync on the new version once kubeadm has finished", async function () {
+    this.timeout(40 * 60_000);
+    for (const host of site.lab.hosts) await upgrade.upgrade(host);
     await upgrade.expectRecovery();
     for (const host of site.lab.hosts) expect(await upgrade.imagesOf(host)).to.deep.equal(Object.values(newerImages));
     await site.expectAllWell();

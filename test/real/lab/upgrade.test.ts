@@ -119,13 +119,15 @@ describe("a real kubeadm node that is changed on purpose", function () {
     expect((await project.preview()).output)
       .to.contain("etcd 3.5 cannot start on data from etcd 3.6")
       .and.to.contain("has 3.6.5-0");
-    await host.run(`mv /root/etcd.yaml ${manifests}/`);
+    expectExit(await project.up(), 3);
     await lab.waitHealthy();
+    expect(await lab.etcdctl("endpoint status", host)).to.contain(" 3.6.");
+    const repaired = await sumOf("*");
 
     // The API server has just restarted, and is adopted once it has stayed up.
     await waitFor("all is adopted", async () => (await project.run(...updateCommand())).exitCode === 0);
     expectExit(await project.up(), 0);
-    expect(await sumOf("*")).to.equal(upgraded);
+    expect(await sumOf("*")).to.equal(repaired);
     expectExit(await project.preview("--expect-no-changes"), 0);
   });
 
