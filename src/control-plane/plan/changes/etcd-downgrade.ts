@@ -20,6 +20,9 @@ export function etcdDataVersion(node: string, observations: readonly NodeObserva
       sorted(statuses.filter(({ leaderId }) => leaderId === leader).map(({ version }) => parseVersion(version)))[0],
   );
   const own = valueIn(observedNode(observations, node)?.etcd);
+  // etcd raises the cluster version only once every member has reported the newer one, so a stopped member's intact data is up to date.
+  const isStopped = own !== undefined && answered(own.status) === undefined && own.data.damage === undefined;
+  if (isStopped && storedVersion(own) !== undefined) return sorted(members.map(storedVersion)).at(-1);
   if (clusters.length > 0) return sorted([...clusters, storedVersion(own)]).at(-1);
   return sorted([...members.map(storedVersion), ...statuses.map(({ version }) => parseVersion(version))]).at(-1);
 }

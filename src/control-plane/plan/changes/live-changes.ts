@@ -3,11 +3,11 @@
 import { blamesIn } from "../../../causes/blame";
 import type { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
-import { compareVersions, newestOf } from "../../../core/version";
+import { compareVersions, minorsAhead, newestOf } from "../../../core/version";
 import { manifestFileName } from "../../../nodes/declaration";
 import { type VersionedImage, versionedImage, withTag } from "../../../nodes/image";
 import { imageSetting, type LastApplied, type LiveChange } from "../../../nodes/live-change";
-import type { NodeObservation } from "../../../nodes/observation";
+import { type NodeObservation, valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { isPodStable } from "../../../nodes/plan/pod-stability";
@@ -15,6 +15,7 @@ import type { ControlPlaneDeclaration } from "../../declaration";
 import { consentsOf } from "../consents";
 import { hasName, hasPodNeverWorked, hasValue } from "../differences/blamed";
 import { podDigest } from "./applied-pods";
+import { storedVersion } from "./etcd-downgrade";
 import { type Cluster, type FlagRule, flagRulesFor, flagValues, losesValues } from "./flag-rules";
 import { appliedVersion, wasFlagApplied, wereValuesApplied } from "./last-applied";
 import {
@@ -118,6 +119,8 @@ function versionReversal(place: PodContainer, comparison: Comparison): Reversal 
 /**
  * Returns the version that the container should run. The first of these rules that applies decides:
  * - If the container's live version is known, it is used.
+ * - If another Kubernetes component on the node is newer than declared, its version is used.
+ * - An etcd member whose data has the declared minor version keeps that minor version.
  * - If related pods (see `relatedImages`) have a known version, their newest version is used, provided that it is newer than declared.
  * - Otherwise the last applied version is used.
  */
@@ -133,6 +136,9 @@ function expectedImage(
   if (written !== undefined && !isOwnWrite && isBeingUpgraded(place, places)) return { ...written, seenOn };
   const own = liveImage(place, places);
   if (own !== undefined) return { ...own, seenOn };
+  const beside = newestOf(componentsBeside(place, place.pod, places).filter(({ isNewer }) => isNewer));
+  const asBeside = place.family === "kubernetes" && beside && withTag(declared, beside.tag);
+  if (asBeside) return { ...asBeside, seenOn };
   const around = relatedImages(place, places);
   if (around.length === 0) {
     const version = appliedVersion(place, applied)?.join(".");
@@ -141,6 +147,9 @@ function expectedImage(
   }
   const newest = newestOf(around.filter(({ at, version }) => isNewerThanDeclared(at, version)));
   if (newest !== undefined && isAwaitingUpgrade(place, newest.at, places)) return undefined;
+  const stored = place.family === "etcd" ? storedVersion(valueIn(place.node.etcd)) : undefined;
+  if (newest && stored && minorsAhead(declared.version, stored) === 0 && minorsAhead(newest.version, stored) > 0)
+    return undefined;
   if (newest === undefined || newest.at.pod === place.pod) return newest;
   const image = withTag(declared, newest.tag);
   return image && { ...image, seenOn: newest.seenOn };
@@ -152,15 +161,19 @@ export function isAwaitingUpgrade(
   upgraded: PodContainer,
   places: readonly PodContainer[],
 ): boolean {
-  const areNewerOn = ({ node }: PodContainer): readonly boolean[] =>
-    places
-      .filter((other) => other.node === node && other.family === "kubernetes" && other.pod !== place.pod)
-      .flatMap((other) => {
-        const image = liveImage(other, places);
-        return image === undefined ? [] : [isNewerThanDeclared(other, image.version)];
-      });
+  const areNewerOn = (at: PodContainer) => componentsBeside(at, place.pod, places).map(({ isNewer }) => isNewer);
   const own = areNewerOn(place);
   return own.length > 0 && !own.includes(true) && areNewerOn(upgraded).includes(true);
+}
+
+/** Returns the live versions of the Kubernetes components on a node, other than `pod`. */
+function componentsBeside({ node }: PodContainer, pod: string, places: readonly PodContainer[]) {
+  return places
+    .filter((other) => other.node === node && other.family === "kubernetes" && other.pod !== pod)
+    .flatMap((other) => {
+      const image = liveImage(other, places);
+      return image === undefined ? [] : [{ ...image, isNewer: isNewerThanDeclared(other, image.version) }];
+    });
 }
 
 function isNewerThanDeclared(place: PodContainer, version: VersionedImage["version"]): boolean {
@@ -171,7 +184,7 @@ function isNewerThanDeclared(place: PodContainer, version: VersionedImage["versi
 function flagReversal(place: PodContainer, rule: FlagRule, comparison: Comparison): Reversal | undefined {
   const { flag, risk } = rule;
   const declared = flagValues(place.declared, flag);
-  const peers = peersOf(place, comparison.places);
+  const peers = peersOf(place, comparison.places).toSorted((a, b) => Number(isWorking(b)) - Number(isWorking(a)));
   const reversalOf = (live: readonly string[], seenOn: string, isDeclared: boolean): Reversal => ({
     place,
     change: { ...subjectOf(place), setting: flag, live, declared, seenOn, risk },

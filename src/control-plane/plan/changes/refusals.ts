@@ -8,10 +8,11 @@ import { versionedImage } from "../../../nodes/image";
 import { imageSetting, type LiveChange } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
 import type { Objection } from "../change";
+import { hasLiveValue } from "./adopt";
 import { findDataSwitch } from "./data-switch";
 import { describeDowngrade, etcdDataVersion, storedVersion } from "./etcd-downgrade";
-import { type Comparison, type Reversal, relatedImages, riskOf, subjectOf } from "./live-changes";
-import { isBeingUpgraded, type PodContainer } from "./live-pod";
+import { type Comparison, isWorking, type Reversal, relatedImages, riskOf, subjectOf } from "./live-changes";
+import { isBeingUpgraded, manifestPod, type PodContainer, peersOf } from "./live-pod";
 
 /** An objection to the declared manifest of a pod. */
 export interface HeldManifest extends Objection {
@@ -59,15 +60,24 @@ function refuseReversal(reversal: Reversal, { places }: Comparison): HeldManifes
       message: `node ${node}: ${describeLive(reversal)}${origin}, but the declaration ${declared}; refusing to revert it because ${risk}`,
       nextStep: advice`to keep it, ${keep}`,
     },
-    ...(canUpdate ? { change, isNeeded: !isDeclared && !isInferred && !wouldUpgradeData(place, change) } : {}),
+    ...(canUpdate ? { change, isNeeded: !isDeclared && !isInferred && isNeededAt(place, change, places) } : {}),
   };
 }
 
-/** A member may be the last one with etcd's older minor version. With a peer's image, it would upgrade the data for good. */
-function wouldUpgradeData({ family, node }: PodContainer, { setting, seenOn, live }: LiveChange): boolean {
-  if (family !== "etcd" || setting !== imageSetting || seenOn === node.node) return false;
-  const [image, stored] = [versionedImage(live[0]), storedVersion(valueIn(node.etcd))];
-  return image !== undefined && stored !== undefined && minorsAhead(image.version, stored) > 0;
+/**
+ * Checks whether a live value is right for this node: it is the node's own, or every working peer has it. A member may be the last one on
+ * etcd's older minor version, and would then upgrade the data for good, so it gets a peer's image only if its own data has that version.
+ */
+function isNeededAt(place: PodContainer, change: LiveChange, places: readonly PodContainer[]): boolean {
+  if (change.seenOn === place.node.node) return true;
+  if (change.setting !== imageSetting) {
+    const working = peersOf(place, places).filter(isWorking);
+    return working.length > 0 && working.every(({ node, pod }) => hasLiveValue(manifestPod(node, pod) ?? {}, change));
+  }
+  if (place.family !== "etcd") return true;
+  const image = versionedImage(change.live[0])?.version;
+  const own = storedVersion(valueIn(place.node.etcd)) ?? versionedImage(place.declared.image)?.version;
+  return image !== undefined && own !== undefined && minorsAhead(image, own) === 0;
 }
 
 function describeLive({ change: { node, pod, setting, seenOn }, from, isInferred }: Reversal): string {
@@ -98,7 +108,7 @@ function refuseDowngrade(
     message: `node ${node}: refusing to write or start the declared ${place.pod} manifest: ${why}${image}`,
     nextStep: change === undefined ? `declare an etcd ${minorText(data)} image` : update,
   };
-  return { place, blocker, ...(change && { change, isNeeded: !wouldUpgradeData(place, change) }) };
+  return { place, blocker, ...(change && { change, isNeeded: isNeededAt(place, change, comparison.places) }) };
 }
 
 /**

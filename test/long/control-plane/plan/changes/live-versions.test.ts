@@ -73,14 +73,6 @@ describe("a live version that is newer than the declared one", function () {
       expect(site.live("cp-1", pod)).to.contain(pod === "etcd" ? oldTags.etcd : oldTags.kubernetes);
     });
 
-  it("is not given to a lost etcd manifest, if that would upgrade the last member", async () => {
-    const site = await Site.adopted();
-    site.onEach(upgraded, ["cp-0", "cp-1"]);
-    site.inject({ kind: "owner-upgraded", node: "cp-2", kubernetes: newTags.kubernetes });
-    site.inject(removed("cp-2", "etcd"));
-    expect(writesOf((await site.up()).applied)).to.deep.equal([]);
-  });
-
   it("is the one with which a wiped member is replaced", async () => {
     const site = await Site.adopted();
     site.onEach(upgraded);

@@ -1,0 +1,95 @@
+// An outage while a change has reached only some nodes. The repair must not finish that change, nor take it back.
+
+import { expect } from "chai";
+import { clusterVersion } from "../../../../../src/etcd/world/versions";
+import { edited, newTags, oldTags, removed, Site, upgraded } from "../../../../control-plane/plan/changes/site";
+
+const apiServer = "kube-apiserver";
+const damaged = (node) => ({ kind: "member-fault", node, fault: { kind: "etcd-data-damaged", node } });
+
+function declareRestore(site, node) {
+  const restore = { name: "night", source: { kind: "survivor", node } };
+  site.controlPlane = { ...site.controlPlane, etcd: { ...site.controlPlane.etcd, restore } };
+}
+
+async function upgradedOn(...nodes) {
+  const site = await Site.adopted();
+  const images = [`registry.k8s.io/etcd:${newTags.etcd}`];
+  site.inject(...site.nodes.map((node) => ({ kind: "images-pulled", node, images })));
+  site.onEach(upgraded, nodes);
+  return site;
+}
+
+function expectOldEtcd(site) {
+  const groups = Object.keys(site.world.etcd.groups);
+  expect([...new Set(groups.map((group) => clusterVersion(site.world.etcd, group)))]).to.deep.equal(["3.5.21"]);
+  expect(site.live("cp-2", "etcd")).not.to.contain(newTags.etcd);
+}
+
+describe("an upgrade that has reached only some nodes", function () {
+  this.timeout(120_000);
+
+  it("is not finished by the replacement of the last old member", async () => {
+    const site = await upgradedOn("cp-0", "cp-1");
+    site.inject({ kind: "etcd-data-lost", node: "cp-2", state: "empty" });
+    expect((await site.up()).applied.map(({ kind }) => kind)).not.to.contain("etcdRemoveMember");
+    expectOldEtcd(site);
+  });
+
+  it("is not finished by a restore from the upgraded member", async () => {
+    const site = await upgradedOn("cp-0");
+    site.inject(damaged("cp-1"), damaged("cp-2"));
+    declareRestore(site, "cp-0");
+    expect((await site.up()).applied).to.deep.equal([]);
+    expectOldEtcd(site);
+  });
+
+  for (const newer of [["cp-0"], ["cp-0", "cp-1"]])
+    it(`leaves the other members on their version if they lose their manifests, after ${newer}`, async () => {
+      const site = await Site.adopted();
+      site.onEach((node) => ({ kind: "owner-upgraded", node, etcd: newTags.etcd }), newer);
+      site.inject(...site.nodes.filter((node) => !newer.includes(node)).map((node) => removed(node, "etcd")));
+      const { failures, plan } = await site.up();
+      expect([failures, plan.etcd.assessment.clusterState.kind]).to.deep.equal([[], "healthy"]);
+      expect(site.live("cp-2", "etcd")).to.contain(oldTags.etcd);
+      expectOldEtcd(site);
+    });
+
+  it("gives the upgraded node's API server the version of the components beside it", async () => {
+    const site = await upgradedOn("cp-0");
+    site.inject(removed("cp-0", apiServer));
+    await site.up();
+    expect(site.live("cp-0", apiServer)).to.contain(newTags.kubernetes);
+  });
+
+  it("keeps the upgraded node's API server on its version in a restore", async () => {
+    const site = await upgradedOn("cp-0");
+    site.inject(damaged("cp-0"), damaged("cp-2"));
+    declareRestore(site, "cp-1");
+    expect((await site.up()).failures).to.deep.equal([]);
+    expect(site.live("cp-0", apiServer)).to.contain(newTags.kubernetes);
+    expectOldEtcd(site);
+  });
+});
+
+describe("a lost manifest whose peers disagree about a flag that data depends on", function () {
+  this.timeout(120_000);
+  const withFlag = (node, flag) => edited(node, apiServer, "--allow-privileged=true", flag);
+
+  for (const flags of [["--etcd-prefix=/other"], ["--api-audiences=one", "--api-audiences=another"]])
+    it(`is not written: ${flags}`, async () => {
+      const site = await Site.adopted();
+      site.inject(...flags.map((flag, index) => withFlag(site.nodes[index], flag)));
+      site.inject(removed("cp-2", apiServer));
+      await site.up();
+      expect(site.live("cp-2", apiServer)).to.equal("");
+    });
+
+  it("gets the value of the peer that works", async () => {
+    const site = await Site.adopted();
+    site.onEach((node) => ({ kind: "owner-enabled-encryption", node }));
+    site.inject(edited("cp-0", apiServer, "enc.yaml", "enc.yml"), removed("cp-2", apiServer));
+    await site.up();
+    expect(site.live("cp-2", apiServer)).to.contain("enc.yaml");
+  });
+});
