@@ -120,8 +120,8 @@ function versionReversal(place: PodContainer, comparison: Comparison): Reversal 
  * Returns the version that the container should run. The first of these rules that applies decides:
  * - If the container's live version is known, it is used.
  * - If another Kubernetes component on the node is newer than declared, its version is used.
- * - An etcd member whose data has the declared minor version keeps that minor version.
  * - If related pods (see `relatedImages`) have a known version, their newest version is used, provided that it is newer than declared.
+ *   For etcd, only the minor version of the member's data counts.
  * - Otherwise the last applied version is used.
  */
 function expectedImage(
@@ -145,11 +145,10 @@ function expectedImage(
     const image = version && withTag(declared, declared.tag.replace(/[0-9]+(\.[0-9]+)+/, version));
     return image ? { ...image, seenOn } : undefined;
   }
-  const newest = newestOf(around.filter(({ at, version }) => isNewerThanDeclared(at, version)));
-  if (newest !== undefined && isAwaitingUpgrade(place, newest.at, places)) return undefined;
   const stored = place.family === "etcd" ? storedVersion(valueIn(place.node.etcd)) : undefined;
-  if (newest && stored && minorsAhead(declared.version, stored) === 0 && minorsAhead(newest.version, stored) > 0)
-    return undefined;
+  const fitting = around.filter(({ version }) => stored === undefined || minorsAhead(version, stored) === 0);
+  const newest = newestOf(fitting.filter(({ at, version }) => isNewerThanDeclared(at, version)));
+  if (newest !== undefined && isAwaitingUpgrade(place, newest.at, places)) return undefined;
   if (newest === undefined || newest.at.pod === place.pod) return newest;
   const image = withTag(declared, newest.tag);
   return image && { ...image, seenOn: newest.seenOn };

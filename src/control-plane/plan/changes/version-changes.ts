@@ -100,6 +100,7 @@ export function refuseVersionChanges(
         );
       if (comparison.controlPlane.etcd === undefined || !change.isUpgrade) return [];
       if (members.some((member) => answered(member?.read) !== undefined)) return [];
+      if (isVersionOfSurvivor(to, comparison)) return [];
       return refuse("upgrade-not-ready", "etcd has no quorum, so no snapshot can be saved", "restore quorum first");
     }
     const kubelet = place.pod === apiServer ? skewedKubelet(to.version, comparison) : undefined;
@@ -112,6 +113,15 @@ export function refuseVersionChanges(
       ? []
       : refuse("version-skew", why, "declare the same minor version for all Kubernetes components");
   });
+}
+
+/** A restore starts the survivor alone, which upgrades its data. The others can then join only with its version. */
+function isVersionOfSurvivor(image: VersionedImage, { controlPlane, places }: Comparison): boolean {
+  const source = controlPlane.etcd?.restore?.source;
+  const survivor = places.find(
+    ({ family, node }) => family === "etcd" && source?.kind === "survivor" && node.node === source.node,
+  );
+  return survivor !== undefined && liveImage(survivor, places)?.tag === image.tag;
 }
 
 interface VersionBlockerParts {

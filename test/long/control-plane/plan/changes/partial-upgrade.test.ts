@@ -36,12 +36,15 @@ describe("an upgrade that has reached only some nodes", function () {
     expectOldEtcd(site);
   });
 
-  it("is not finished by a restore from the upgraded member", async () => {
+  it("is finished by a restore from the upgraded member only once that is declared", async () => {
     const site = await upgradedOn("cp-0");
     site.inject(damaged("cp-1"), damaged("cp-2"));
     declareRestore(site, "cp-0");
     expect((await site.up()).applied).to.deep.equal([]);
     expectOldEtcd(site);
+    site.updateDeclaration();
+    await site.settles();
+    expect(site.live("cp-2", "etcd")).to.contain(newTags.etcd);
   });
 
   for (const newer of [["cp-0"], ["cp-0", "cp-1"]])
