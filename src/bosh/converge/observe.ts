@@ -6,7 +6,13 @@ import { type Section, valueIn } from "../../nodes/observation";
 import { type BoshAttempt, changedNothing, holdsPause } from "../attempt";
 import type { BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
 import { instanceNeedsRepair } from "../condition";
-import { type BoshInstance, type InstancePlacement, instanceName, isSameInstance } from "../deployment";
+import {
+  type BoshInstance,
+  type InstancePlacement,
+  type InstanceRef,
+  instanceName,
+  isSameInstance,
+} from "../deployment";
 import type { BoshClients, DirectorAccess, IsHolderAlive, MonitObservation } from "../director-access";
 import { resolvesInParallel } from "../director-version";
 import type { FoundationLayout, FoundationObservation } from "../foundation";
@@ -138,7 +144,7 @@ async function withDesiredStates(
 
 /**
  * Returns the problems of a mass recovery's scan that are still to be resolved: none before the scan. Returns undefined once the listing
- * must take over: after the trial and the batch, after any failure, and if only members of quorum groups are left.
+ * must take over: after the trial and the batch, after any failure, for a second zone, and if only members of quorum groups are left.
  */
 async function openProblems(
   declaration: BoshDeploymentDeclaration,
@@ -161,7 +167,11 @@ async function openProblems(
   // A scan skips the ignored instances, so only a listing shows whether any agent responds.
   const isMinority = 2 * open.length <= placements.length;
   const hasOthers = open.some(({ instance }) => quorumGroupOf(withGroups, instance) === undefined);
-  return isMinority && hasOthers ? open.map(({ problem }) => problem) : undefined;
+  const zoneOf = (instance: InstanceRef) => placements.find((own) => isSameInstance(own.instance, instance))?.zone;
+  // For the same reason, a zone that has had no trial may be down.
+  const isTried =
+    repaired.length === 0 || open.every(({ instance }) => repaired.map(zoneOf).includes(zoneOf(instance)));
+  return isMinority && hasOthers && isTried ? open.map(({ problem }) => problem) : undefined;
 }
 
 function describeUnread(what: string, section: Section<unknown>): readonly string[] {

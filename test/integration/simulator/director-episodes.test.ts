@@ -9,11 +9,11 @@ import { directorEpisodeSchema, drawDirectorEpisode } from "../../../src/simulat
 import { describeEpisode } from "../../../src/simulator/episode/summary";
 
 /** Returns the operator's actions, the remedies and the refusals' codes. `events` are like "vm-off master/0". */
-async function play(events: readonly string[], { declares = "nothing", ...topology } = {}) {
+async function play(events: readonly string[], { declares = "nothing", massRecovery = false, ...topology } = {}) {
   const kind = events.some((event) => /mysql|diego_cell/.test(event)) ? "cloud-foundry" : "pks";
   const played = await playDirectorEpisode(
     directorEpisodeSchema.parse({
-      ...{ version: 1, name: "test", title: "", declares, massRecovery: false },
+      ...{ version: 1, name: "test", title: "", declares, massRecovery },
       topology: { kind, members: 3, resurrector: false, hasNeighbour: false, ...topology },
       events: events.map((event) => ({ kind: event.split(" ")[0], instance: event.split(" ")[1] })),
     }),
@@ -41,6 +41,12 @@ describe("a BOSH episode", function () {
       ...["up", "resolveProblems diego_cell: failed", "zone-down", "follows the advice for zone-down"],
       ...["up", "resolveProblems diego_cell: done", "resolveProblems mysql, router: done"],
     ]);
+  });
+
+  it("gives a dead zone with an ignored VM its own trial in a mass recovery", async () => {
+    const events = ["bosh-ignore mysql/2", "zone-back diego_cell/1", "zone-down diego_cell/3"];
+    const story = await play(events, { declares: "group", massRecovery: true });
+    expect(story.filter((line) => line.endsWith("failed"))).to.deep.equal(["resolveProblems diego_cell: failed"]);
   });
 
   it("deletes no second VM while the first could not be created [guard: bosh-second-deletion]", async () => {
