@@ -23,6 +23,8 @@ function inTemplate(text: string, offset: number): string | undefined {
   if (taskIndent !== undefined) return replaceWith(`${line}\n${taskIndent}  ignore_errors: true`);
   if (stop.test(line)) return replaceWith(line.replace(stop, ":"));
   const isWholeCommand = !/^ *(#|\{\{|$)| #|(\bthen|\bdo|\bin|[{(|&;])$/.test(line);
+  // This command protects by what it does, and does not stop the script.
+  if (isWholeCommand && /^ *\[ .* \] \|\| /.test(line)) return replaceWith(":");
   // This command stops the script through `set -e`.
   return isWholeCommand ? replaceWith(`${line} || :`) : undefined;
 }
