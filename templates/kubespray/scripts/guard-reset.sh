@@ -38,8 +38,8 @@ if [ -e "$MANIFESTS/etcd.yaml" ]; then
   wal=$(flag wal-dir)
   # The reset stops every pod, and a stopped voter still counts for the quorum.
   if ! leave_cluster; then
-    # guard: reset-of-etcd-member
     echo "quorate: refusing to run kubeadm reset: this host's etcd member could not leave the cluster; run recover.sh again" >&2
+    # guard: reset-of-etcd-member
     exit 1
   fi
 fi
