@@ -88,6 +88,9 @@ describe("an emptied etcd", () => {
     const refused = restoring([emptied]);
     expect([refused.steps, refused.blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["etcd-restore-source"]]);
     expect(refused.blockers[0]?.risks?.map(({ kind }) => kind)).to.deep.equal(["discard-data"]);
+    // Behind the recorded revision, only the UID shows that these writes are not in the snapshot.
+    const behind = restoring([emptied, status({ revision: 500 })]);
+    expect(behind.blockers.flatMap(({ risks }) => risks.map(({ kind }) => kind))).to.deep.equal(["discard-data"]);
     expect(restoring([emptied], { replacesClusters: [clusterId] }).steps).not.to.be.empty;
 
     const unwritten = [fields({ kubeSystem: {}, keyCount: { kind: "seen", value: 0 } }), status({ revision: 1 })];
