@@ -48,8 +48,11 @@ describe("a real kubeadm upgrade of three nodes, which is killed and started aga
   // It also runs alone. The printed commands restart and capture one kubelet after the other.
   it("is in sync on the new version once kubeadm has finished", async function () {
     this.timeout(40 * 60_000);
-    for (const host of site.lab.hosts) await upgrade.upgrade(host);
-    await upgrade.expectRecovery();
+    // Without a repair in between, kubeadm itself would leave no API server that can read Secrets.
+    for (const host of site.lab.hosts) {
+      await upgrade.upgrade(host);
+      await upgrade.expectRecovery();
+    }
     for (const host of site.lab.hosts) expect(await upgrade.imagesOf(host)).to.deep.equal(Object.values(newerImages));
     await site.expectAllWell();
   });
