@@ -6,13 +6,7 @@ import { type Section, valueIn } from "../../nodes/observation";
 import { type BoshAttempt, changedNothing, holdsPause } from "../attempt";
 import type { BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
 import { instanceNeedsRepair } from "../condition";
-import {
-  type BoshInstance,
-  type InstancePlacement,
-  type InstanceRef,
-  instanceName,
-  isSameInstance,
-} from "../deployment";
+import { type BoshInstance, type InstancePlacement, instanceName, isSameInstance } from "../deployment";
 import type { BoshClients, DirectorAccess, IsHolderAlive, MonitObservation } from "../director-access";
 import { resolvesInParallel } from "../director-version";
 import type { FoundationLayout, FoundationObservation } from "../foundation";
@@ -167,10 +161,10 @@ async function openProblems(
   // A scan skips the ignored instances, so only a listing shows whether any agent responds.
   const isMinority = 2 * open.length <= placements.length;
   const hasOthers = open.some(({ instance }) => quorumGroupOf(withGroups, instance) === undefined);
-  const zoneOf = (instance: InstanceRef) => placements.find((own) => isSameInstance(own.instance, instance))?.zone;
   // For the same reason, a zone that has had no trial may be down.
-  const isTried =
-    repaired.length === 0 || open.every(({ instance }) => repaired.map(zoneOf).includes(zoneOf(instance)));
+  const zones = new Map(placements.map(({ instance, zone }) => [instanceName(instance), zone]));
+  const tried = new Set(repaired.map((instance) => zones.get(instanceName(instance))));
+  const isTried = tried.size === 0 || open.every(({ instance }) => tried.has(zones.get(instanceName(instance))));
   return isMinority && hasOthers && isTried ? open.map(({ problem }) => problem) : undefined;
 }
 
