@@ -4,7 +4,7 @@
 import type { Risk } from "../../core/consent/risk";
 import type { JsonObject } from "../../core/json";
 import type { ChangeBlocker } from "../../nodes/change-reasons";
-import type { LiveChange } from "../../nodes/live-change";
+import { imageSetting, type LiveChange } from "../../nodes/live-change";
 import type { Difference } from "./differences/difference";
 
 /** A reason not to write what is declared. */
@@ -16,6 +16,13 @@ export interface Objection {
   readonly change?: LiveChange;
   /** True if the node's pod is known to need that setting, so a manifest that has it may be written and started. */
   readonly isNeeded?: boolean;
+  /** Set if the node has no manifest with that setting, and may not need it. A consent makes it needed. */
+  readonly guess?: Risk;
+}
+
+/** Returns the settings that a capture declares. A guessed version is not among them, because declaring it would start an upgrade. */
+export function undeclaredSettings(objections: readonly Objection[]): readonly LiveChange[] {
+  return objections.flatMap(({ change, guess }) => (guess && change?.setting === imageSetting ? [] : (change ?? [])));
 }
 
 export interface Change extends Difference {

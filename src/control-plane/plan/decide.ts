@@ -1,10 +1,13 @@
 // Decides each change: apply it now, apply it after the repairs, leave it, or hold it. Only this file looks up the consent to a change.
 
+import { acceptRisks, advice } from "../../core/advice";
 import type { Consents } from "../../core/consent";
+import type { NamedRisk } from "../../core/consent/risk";
 import { isJsonObject, type JsonObject } from "../../core/json";
 import { memoized } from "../../core/memoized";
 import { answered } from "../../etcd/observation";
 import { retiredNodeOf } from "../../etcd/retired";
+import type { ChangeBlocker } from "../../nodes/change-reasons";
 import { imageSetting, type LastApplied } from "../../nodes/live-change";
 import { containersOf, type NodeObservation, valueIn } from "../../nodes/observation";
 import { podChanges } from "../../nodes/plan/drift";
@@ -70,9 +73,16 @@ function isLeft({ kind, ifDeliberate }: Change, { leaves }: RunFacts): boolean {
 /** Returns the objections that stand. Each then ends with the way to accept its risk. */
 export function unlessAccepted<Own extends Objection>(objections: readonly Own[], consents: Consents): readonly Own[] {
   return objections.flatMap((objection) => {
-    const blocker = objection.risk === undefined ? objection.blocker : consents.ask(objection.blocker, objection.risk);
+    const { risk, guess } = objection;
+    if (guess !== undefined && consents.accepts(guess)) return [{ ...objection, isNeeded: true }];
+    const refusal = guess === undefined ? objection.blocker : offerGuess(objection.blocker, consents.name(guess));
+    const blocker = risk === undefined ? refusal : consents.ask(refusal, risk);
     return blocker === undefined ? [] : [{ ...objection, blocker }];
   });
+}
+
+function offerGuess(blocker: ChangeBlocker, guess: NamedRisk): ChangeBlocker {
+  return { ...blocker, risks: [guess], nextStep: advice`to ${guess.summary}, ${acceptRisks([guess.id])}` };
 }
 
 function isOnNode({ change }: Objection): boolean {

@@ -90,7 +90,8 @@ export class Consents {
     const open = risks.filter((risk) => !this.accepts(risk)).map((risk) => this.name(risk));
     if (open.length === 0) return undefined;
     const nextStep = advice`${refusal.nextStep}; to go ahead anyway, ${acceptRisks(open.map(({ id }) => id))}`;
-    return { ...refusal, risks: open, nextStep, nextActions: actionsOf({ ...refusal, nextStep }) };
+    const all = [...(refusal.risks ?? []), ...open];
+    return { ...refusal, risks: all, nextStep, nextActions: actionsOf({ ...refusal, nextStep }) };
   }
 
   /** Yesterday's ID counts too, so that midnight ends no consent that was just given. */

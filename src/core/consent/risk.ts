@@ -58,6 +58,7 @@ interface RiskFacts extends RestoreRiskFacts {
     readonly to: string;
     readonly changedAt: number | undefined;
   };
+  "guessed-setting": { readonly subject: string; readonly value: string };
   "revert-file": FileFacts;
   /** Each manifest or file, with the time of its last change. */
   "revert-change": { readonly changed: readonly string[] };

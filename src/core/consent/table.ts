@@ -163,6 +163,12 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     facts: "both values, and when the manifest was changed",
     outage: [],
   },
+  "guessed-setting": {
+    meaning:
+      "A pod that has lost its manifest starts with an undeclared version or flag that it is not known to have had. A newer minor version cannot be taken back.",
+    facts: "the version, or the node and the flag",
+    outage: ofMachines,
+  },
   "revert-file": {
     meaning: "A working file is reverted that an upgrade, a change of members or a person has rewritten.",
     facts: "the live file",

@@ -111,8 +111,9 @@ function observeMachine(world: World, name: string): Pick<ObservedNode, "equipme
   );
   const images = hasRuntime(world, name) ? { images: node.images.map((image) => image.name) } : {};
   const kubeletVersion = kubeletVersionOf(node);
+  const manifest = node.manifests["kube-apiserver.yaml"]?.content.kind ?? "empty";
   return {
-    ...(node.manifests["kube-apiserver.yaml"] === undefined && { equipment: seen({ ...images, kubeletVersion }) }),
+    ...(manifest === "empty" && { equipment: seen({ ...images, kubeletVersion }) }),
     registration:
       hasApi && isKubeletRunning(world, name)
         ? seen({ kind: "present", bootId: bootIdOf(node.bootCount), isMaster: true })

@@ -46,6 +46,7 @@ const cases: { readonly [Kind in RiskKind]: Case<Kind> } = {
   "foreign-source": source,
   "former-address": { facts: { from: "192.0.2.1", to: "192.0.2.2", isTaken: false } },
   "former-host": { facts: { subject: "/etc/f", hosts: ["old"], members: ["1"], changedAt: 1 } },
+  "guessed-setting": { facts: { subject: "etcd", value: "3.6.5-0" } },
   "keep-cluster": adoption,
   "last-copy": { facts: process },
   "member-gone": { facts: { peerUrl: "https://192.0.2.1:2380" } },

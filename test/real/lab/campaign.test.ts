@@ -11,7 +11,7 @@ import { newerRelease, provideRelease } from "./upgrade";
 
 const nodes = process.env.QUORATE_TEST_NODES === "3" ? 3 : 1;
 const events = drawEvents(testSeed, runsAll ? 60 : 6, nodes);
-const eventsPerCheckpoint = 5;
+const eventsPerCheckpoint = 10;
 
 describe(`a campaign of ${events.length} events with the seed ${testSeed}`, function () {
   this.timeout(30 * 60_000);

@@ -89,11 +89,12 @@ describe("a real kubeadm node that is changed on purpose", function () {
   it("finds encryption at rest in etcd's data when the manifest and its containers are gone", async () => {
     await encryptPayroll();
     await loseManifest("kube-apiserver");
-    expect(expectExit(await project.up(), 3)).to.contain("etcd's data shows that it ran with --encryption-provider");
-    // Exit code 2: the flag is adopted, and the manifest is still missing.
-    expectExit(await project.run(...updateCommand()), 2);
-    expectExit(await project.up(), 0);
+    const refusal = expectExit(await project.up(), 3);
+    expect(refusal).to.contain("etcd's data shows that it ran with --encryption-provider");
+    expectExit(await project.up("--accept", /guessed-setting-\w+/.exec(refusal)[0]), 3);
     expect(await payroll()).to.equal("Yg==");
+    await captureUpdate();
+    expectExit(await project.up(), 0);
   });
 
   it("is not downgraded after an upgrade with kubeadm", async function () {

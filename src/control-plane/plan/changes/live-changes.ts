@@ -20,6 +20,7 @@ import { type Cluster, type FlagRule, flagRulesFor, flagValues, losesValues } fr
 import { appliedVersion, wasFlagApplied, wereValuesApplied } from "./last-applied";
 import {
   isBeingUpgraded,
+  keptPod,
   listPodContainers,
   liveContainer,
   liveImage,
@@ -51,7 +52,7 @@ export interface Reversal {
   readonly change: LiveChange;
   /** True if the live value is the last applied value. The difference then comes from an edit of the declaration, not of the node. */
   readonly isDeclared: boolean;
-  /** True if only the data stored in etcd shows that the setting was used. No manifest or container has the setting. */
+  /** True if no manifest or container has the setting, and only etcd's data or the node's images suggest that it was used. */
   readonly isInferred?: boolean;
   /** The live value: an image tag, or --flag=value. */
   readonly from: string;
@@ -112,6 +113,7 @@ function versionReversal(place: PodContainer, comparison: Comparison): Reversal 
       risk: "the older version may be unable to read data written by the newer version",
     },
     isDeclared: applied !== undefined && compareVersions(applied, live.version) === 0,
+    ...(live.isInferred && { isInferred: true }),
     from: live.tag,
   };
 }
@@ -122,13 +124,14 @@ function versionReversal(place: PodContainer, comparison: Comparison): Reversal 
  * - If another Kubernetes component on the node is newer than declared, its version is used.
  * - If related pods (see `relatedImages`) have a known version, their newest version is used, provided that it is newer than declared.
  *   For etcd, only the minor version of the member's data counts.
+ * - If the node has the image of a newer minor version, it may have been upgraded, or the image may only have been pulled.
  * - Otherwise the last applied version is used.
  */
 function expectedImage(
   place: PodContainer,
   declared: VersionedImage,
   { places, applied }: Comparison,
-): SeenImage | undefined {
+): (SeenImage & Pick<Reversal, "isInferred">) | undefined {
   const seenOn = place.node.node;
   const isOwnWrite = applied?.[seenOn]?.[place.pod]?.live === podDigest(manifestPod(place.node, place.pod) ?? {});
   const written = writtenImage(place);
@@ -143,6 +146,8 @@ function expectedImage(
   if (around.length === 0) {
     const version = appliedVersion(place, applied)?.join(".");
     const image = version && withTag(declared, declared.tag.replace(/[0-9]+(\.[0-9]+)+/, version));
+    const pulled = newerPulledImage(place, image || declared);
+    if (pulled !== undefined) return { ...pulled, seenOn, isInferred: true };
     return image ? { ...image, seenOn } : undefined;
   }
   const stored = place.family === "etcd" ? storedVersion(valueIn(place.node.etcd)) : undefined;
@@ -152,6 +157,15 @@ function expectedImage(
   if (newest === undefined || newest.at.pod === place.pod) return newest;
   const image = withTag(declared, newest.tag);
   return image && { ...image, seenOn: newest.seenOn };
+}
+
+/** etcd needs no such search, because its data names its version. */
+function newerPulledImage({ node, pod, family }: PodContainer, known: VersionedImage): VersionedImage | undefined {
+  if (family !== "kubernetes" || keptPod(node, pod) !== undefined) return undefined;
+  const images = (valueIn(node.equipment)?.images ?? []).flatMap((name) => versionedImage(name) ?? []);
+  return newestOf(
+    images.filter((own) => own.repository === known.repository && minorsAhead(own.version, known.version) > 0),
+  );
 }
 
 /** Checks whether a node-by-node upgrade has not reached this node yet: its other components still run the declared version. */

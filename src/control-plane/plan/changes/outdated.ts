@@ -5,6 +5,7 @@ import type { LastApplied, LiveChange } from "../../../nodes/live-change";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
+import { undeclaredSettings } from "../change";
 import { unlessAccepted } from "../decide";
 import { findOutdatedFiles, refuseFileReversals } from "./file-changes";
 import { compare, findReversals } from "./live-changes";
@@ -18,7 +19,7 @@ export function findLiveChanges(
 ): readonly LiveChange[] {
   const comparison = compare(controlPlane, observations, applied);
   const objections = refuseReversals(findReversals(comparison), comparison);
-  return unlessAccepted(objections, comparison.consents).flatMap(({ change }) => change ?? []);
+  return undeclaredSettings(unlessAccepted(objections, comparison.consents));
 }
 
 /** Returns the files that `up` would refuse to revert. */

@@ -12,7 +12,7 @@ import { hasLiveValue } from "./adopt";
 import { findDataSwitch } from "./data-switch";
 import { describeDowngrade, etcdDataVersion, storedVersion } from "./etcd-downgrade";
 import { type Comparison, isWorking, type Reversal, relatedImages, riskOf, subjectOf } from "./live-changes";
-import { isBeingUpgraded, manifestPod, type PodContainer, peersOf } from "./live-pod";
+import { isBeingUpgraded, keptPod, manifestPod, type PodContainer, peersOf } from "./live-pod";
 
 /** An objection to the declared manifest of a pod. */
 export interface HeldManifest extends Objection {
@@ -60,8 +60,33 @@ function refuseReversal(reversal: Reversal, { places }: Comparison): HeldManifes
       message: `node ${node}: ${describeLive(reversal)}${origin}, but the declaration ${declared}; refusing to revert it because ${risk}`,
       nextStep: advice`to keep it, ${keep}`,
     },
-    ...(canUpdate ? { change, isNeeded: !isDeclared && !isInferred && isNeededAt(place, change, places) } : {}),
+    ...(canUpdate && (isDeclared ? { change } : needFor(place, change, places, isInferred))),
   };
+}
+
+/** Says whether the pod needs a live value. If that is unknown and no manifest on the node has it, starting with it is a guess. */
+function needFor(
+  place: PodContainer,
+  change: LiveChange,
+  places: readonly PodContainer[],
+  isInferred = false,
+): Pick<Objection, "change" | "isNeeded" | "guess"> {
+  if (!isInferred && isNeededAt(place, change, places)) return { change, isNeeded: true };
+  const { node, pod, setting, live } = change;
+  if (setting !== imageSetting) {
+    if (keptPod(place.node, pod) !== undefined) return { change };
+    const value = `${setting}=${live.join(",")}`;
+    const summary = `start ${pod} with ${value}`;
+    return { change, guess: { kind: "guessed-setting", where: node, facts: { subject: pod, value }, summary } };
+  }
+  // A version is chosen for the whole cluster, so one consent covers all pods that get it.
+  const value = versionedImage(live[0])?.tag ?? "";
+  const subject = { etcd: "etcd", kubernetes: "Kubernetes", other: pod }[place.family ?? "other"];
+  const summary =
+    place.family === "etcd"
+      ? `finish the upgrade to etcd ${value}, which cannot be undone`
+      : `start ${subject} ${value}, which is an upgrade if it has not run yet`;
+  return { change, guess: { kind: "guessed-setting", where: "", facts: { subject, value }, summary } };
 }
 
 /**
@@ -82,7 +107,9 @@ function isNeededAt(place: PodContainer, change: LiveChange, places: readonly Po
 
 function describeLive({ change: { node, pod, setting, seenOn }, from, isInferred }: Reversal): string {
   const live = setting === imageSetting ? `the newer version ${from}` : from;
-  if (isInferred === true) return `cannot restore the declared ${pod}: etcd's data shows that it ran with ${live}`;
+  const trace =
+    setting === imageSetting ? "the node's images show that it may have run" : "etcd's data shows that it ran";
+  if (isInferred === true) return `cannot restore the declared ${pod}: ${trace} with ${live}`;
   return seenOn === node ? `${pod} has ${live}` : `cannot restore the declared ${pod}: ${seenOn} has ${live}`;
 }
 
@@ -102,13 +129,16 @@ function refuseDowngrade(
   if (data === undefined || why === undefined) return undefined;
   const change = reverted ?? fittingImageChange(place, data, comparison);
   const image = change === undefined ? "" : `; ${change.seenOn} has ${versionedImage(change.live[0])?.tag}`;
+  const need = change && needFor(place, change, comparison.places);
+  // The data may still be older: etcd raises its version as soon as the last older member is removed.
+  const cause = need?.guess === undefined ? why : `every working member runs etcd ${minorText(data)}`;
   const blocker: ChangeBlocker = {
     reason: "etcd-downgrade",
     where: node,
-    message: `node ${node}: refusing to write or start the declared ${place.pod} manifest: ${why}${image}`,
+    message: `node ${node}: refusing to write or start the declared ${place.pod} manifest: ${cause}${image}`,
     nextStep: change === undefined ? `declare an etcd ${minorText(data)} image` : update,
   };
-  return { place, blocker, ...(change && { change, isNeeded: isNeededAt(place, change, comparison.places) }) };
+  return { place, blocker, ...need };
 }
 
 /**

@@ -12,7 +12,7 @@ import {
   type PlannedDifference,
 } from "../../control-plane-plan";
 import { isForecast, isWait } from "../../step";
-import type { Decision } from "../change";
+import { type Decision, undeclaredSettings } from "../change";
 import { findOutdatedFiles } from "../changes/file-changes";
 import { flagRulesFor } from "../changes/flag-rules";
 import type { Comparison } from "../changes/live-changes";
@@ -27,7 +27,7 @@ export function reportDecisions(plan: Plan, decisions: readonly Decision[], comp
   const working = decisions.filter(({ ifDeliberate, awaited = [] }) => ifDeliberate && awaited.length === 0);
   // Nothing is changed on a cluster that is not the recorded one, whatever the operator accepts here.
   const asked = plan.etcd?.foreign ? [] : working.filter(({ answer }) => answer === "hold");
-  const outdated = ofPods.flatMap(({ change }) => change ?? []);
+  const outdated = undeclaredSettings(ofPods);
   const outdatedFiles = [
     ...findOutdatedFiles(
       comparison,

@@ -3,6 +3,7 @@
 import { expect } from "chai";
 import { openRisks } from "../../../../../src/core/consent/ids";
 import { controlPlaneComponents } from "../../../../../src/nodes/pod";
+import { withNode } from "../../../../../src/simulator/world";
 import {
   edited,
   newTags,
@@ -107,6 +108,48 @@ describe("a live version that is newer than the declared one", function () {
     const site = await Site.adopted();
     site.inject({ kind: "owner-upgraded", node: "cp-1", kubernetes: "v1.31.0" });
     expect(writesOf((await site.settles()).applied)).to.deep.equal(controlPlaneComponents.map((pod) => `cp-1 ${pod}`));
+  });
+});
+
+describe("a single node without manifests and containers, which has the images of a newer version", function () {
+  this.timeout(120_000);
+  const versionsOf = (site: Site) => controlPlaneComponents.map((pod) => /:(\S+)/.exec(site.live("cp-0", pod))?.[1]);
+
+  async function emptied(change) {
+    const site = await Site.adopted(1);
+    site.inject(change);
+    site.inject(...["etcd", ...controlPlaneComponents].map((pod) => removed("cp-0", pod)));
+    site.world = withNode(site.world, "cp-0", { containers: [] });
+    return site;
+  }
+  const pulled = (tag) => ({
+    kind: "images-pulled",
+    node: "cp-0",
+    images: controlPlaneComponents.map((pod) => `registry.k8s.io/${pod}:${tag}`),
+  });
+
+  it("starts etcd, and then that version once the operator confirms it", async () => {
+    const site = await emptied(upgraded("cp-0"));
+    expect(writesOf((await site.up()).applied)).to.deep.equal(["cp-0 etcd"]);
+    site.accept(`start Kubernetes ${newTags.kubernetes}`);
+    expect((await site.up()).failures).to.deep.equal([]);
+    expect(versionsOf(site)).to.deep.equal(controlPlaneComponents.map(() => newTags.kubernetes));
+    site.updateDeclaration();
+    expect((await site.settles()).applied).to.deep.equal([]);
+  });
+
+  it("keeps the declared version through a capture, and starts it with consent", async () => {
+    const site = await emptied(pulled(newTags.kubernetes));
+    site.updateDeclaration();
+    site.accept("revert");
+    await site.settles();
+    expect(versionsOf(site)).to.deep.equal(controlPlaneComponents.map(() => oldTags.kubernetes));
+  });
+
+  it("needs no consent if that is only a patch release", async () => {
+    const site = await emptied(pulled("v1.33.9"));
+    await site.settles();
+    expect(versionsOf(site)).to.deep.equal(controlPlaneComponents.map(() => oldTags.kubernetes));
   });
 });
 

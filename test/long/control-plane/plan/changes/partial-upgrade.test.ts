@@ -26,25 +26,39 @@ function expectOldEtcd(site) {
   expect(site.live("cp-2", "etcd")).not.to.contain(newTags.etcd);
 }
 
+async function finishWithConsent(site) {
+  site.updateDeclaration();
+  await site.up();
+  expectOldEtcd(site);
+  site.accept("finish the upgrade to etcd 3.6.5-0, which cannot be undone");
+  const { failures, plan } = await site.up();
+  expect([failures, plan.etcd.assessment.clusterState.kind]).to.deep.equal([[], "healthy"]);
+  expect(site.live("cp-2", "etcd")).to.contain(newTags.etcd);
+  site.updateDeclaration();
+  await site.settles();
+}
+
 describe("an upgrade that has reached only some nodes", function () {
   this.timeout(120_000);
 
-  it("is not finished by the replacement of the last old member", async () => {
+  it("is finished by the replacement of the last old member only with consent", async () => {
     const site = await upgradedOn("cp-0", "cp-1");
     site.inject({ kind: "etcd-data-lost", node: "cp-2", state: "empty" });
     expect((await site.up()).applied.map(({ kind }) => kind)).not.to.contain("etcdRemoveMember");
     expectOldEtcd(site);
+    expect(site.preview().blockers.map(({ message }) => message)).to.contain(
+      "node cp-2: refusing to write or start the declared etcd manifest: every working member runs etcd 3.6; cp-0 has 3.6.5-0",
+    );
+    await finishWithConsent(site);
   });
 
-  it("is finished by a restore from the upgraded member only once that is declared", async () => {
+  it("is finished by a restore from the upgraded member only with consent", async () => {
     const site = await upgradedOn("cp-0");
     site.inject(damaged("cp-1"), damaged("cp-2"));
     declareRestore(site, "cp-0");
     expect((await site.up()).applied).to.deep.equal([]);
     expectOldEtcd(site);
-    site.updateDeclaration();
-    await site.settles();
-    expect(site.live("cp-2", "etcd")).to.contain(newTags.etcd);
+    await finishWithConsent(site);
   });
 
   for (const newer of [["cp-0"], ["cp-0", "cp-1"]])
@@ -80,12 +94,15 @@ describe("a lost manifest whose peers disagree about a flag that data depends on
   const withFlag = (node, flag) => edited(node, apiServer, "--allow-privileged=true", flag);
 
   for (const flags of [["--etcd-prefix=/other"], ["--api-audiences=one", "--api-audiences=another"]])
-    it(`is not written: ${flags}`, async () => {
+    it(`is written only with consent: ${flags}`, async () => {
       const site = await Site.adopted();
       site.inject(...flags.map((flag, index) => withFlag(site.nodes[index], flag)));
       site.inject(removed("cp-2", apiServer));
       await site.up();
       expect(site.live("cp-2", apiServer)).to.equal("");
+      site.accept(`start ${apiServer} with ${flags[0]}`);
+      await site.up();
+      expect(site.live("cp-2", apiServer)).to.contain(flags[0]);
     });
 
   it("gets the value of the peer that works", async () => {
