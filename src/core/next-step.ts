@@ -45,6 +45,8 @@ const stages = [
   "repair",
   "cause",
   "consent",
+  // A capture changes no node, so it ends no outage that a repair or a consent would end.
+  "capture",
   "vague-refusal",
   "symptom",
   "inconclusive",
@@ -125,6 +127,7 @@ function stageOfRefusal(blocker: Refusal): Stage {
   if (reason === "node-unreachable") return "access";
   if (isInconclusiveCode(reason) || reason === shellDeniedCode) return "inconclusive";
   if (vagueCodes.includes(reason)) return "vague-refusal";
+  if (actionsOf(blocker)[0]?.kind === "update-declaration") return "capture";
   // Most risks hold only their own change, so the repairs need not wait for the decision.
   const holdsAll = reason === "several-nodes-down" || reason.startsWith("restore-");
   return actionsOf(blocker).some(({ kind }) => kind === "accept") && !holdsAll ? "consent" : "refusal";

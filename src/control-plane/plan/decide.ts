@@ -1,6 +1,6 @@
 // Decides each change: apply it now, apply it after the repairs, leave it, or hold it. Only this file looks up the consent to a change.
 
-import { acceptRisks, advice } from "../../core/advice";
+import { type Advice, acceptRisks, actionsOf, advice } from "../../core/advice";
 import type { Consents } from "../../core/consent";
 import type { NamedRisk } from "../../core/consent/risk";
 import { isJsonObject, type JsonObject } from "../../core/json";
@@ -75,14 +75,19 @@ export function unlessAccepted<Own extends Objection>(objections: readonly Own[]
   return objections.flatMap((objection) => {
     const { risk, guess } = objection;
     if (guess !== undefined && consents.accepts(guess)) return [{ ...objection, isNeeded: true }];
-    const refusal = guess === undefined ? objection.blocker : offerGuess(objection.blocker, consents.name(guess));
-    const blocker = risk === undefined ? refusal : consents.ask(refusal, risk);
-    return blocker === undefined ? [] : [{ ...objection, blocker }];
+    const blocker = risk === undefined ? objection.blocker : consents.ask(objection.blocker, risk);
+    if (blocker === undefined) return [];
+    return [{ ...objection, blocker: guess === undefined ? blocker : withChoices(blocker, consents.name(guess)) }];
   });
 }
 
-function offerGuess(blocker: ChangeBlocker, guess: NamedRisk): ChangeBlocker {
-  return { ...blocker, risks: [guess], nextStep: advice`to ${guess.summary}, ${acceptRisks([guess.id])}` };
+/** Offers the guess in place of a capture, and the declared manifest if a consent allows that. */
+function withChoices({ risks: others = [], ...blocker }: ChangeBlocker, guess: NamedRisk): ChangeBlocker {
+  const risks = [guess, ...others];
+  const nextStep = risks
+    .map(({ id, summary }): Advice => advice`to ${summary}, ${acceptRisks([id])}`)
+    .reduce((first, second) => advice`${first}; or else, ${second}`);
+  return { ...blocker, risks, nextStep, nextActions: actionsOf({ nextStep }) };
 }
 
 function isOnNode({ change }: Objection): boolean {
@@ -118,7 +123,8 @@ function isRepairable(change: Change, run: RunFacts): boolean {
   const lacksImage = objections.some(
     ({ change: own }) => own?.setting === imageSetting && !hasLiveValue(live ?? {}, own),
   );
-  if (live === undefined || lacksImage) return isDown && objections.every(({ isNeeded }) => isNeeded);
+  if (live === undefined || lacksImage)
+    return objections.every(({ isNeeded, guess }) => isNeeded && (isDown || guess !== undefined));
   if (!controlPlaneComponents.includes(subject)) return false;
   if (!objections.every((own) => isOnNode(own) && !isOfImage(own))) return false;
   if (podEvidence(at.node, subject) === undefined) return false;

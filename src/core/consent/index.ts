@@ -90,8 +90,7 @@ export class Consents {
     const open = risks.filter((risk) => !this.accepts(risk)).map((risk) => this.name(risk));
     if (open.length === 0) return undefined;
     const nextStep = advice`${refusal.nextStep}; to go ahead anyway, ${acceptRisks(open.map(({ id }) => id))}`;
-    const all = [...(refusal.risks ?? []), ...open];
-    return { ...refusal, risks: all, nextStep, nextActions: actionsOf({ ...refusal, nextStep }) };
+    return { ...refusal, risks: open, nextStep, nextActions: actionsOf({ ...refusal, nextStep }) };
   }
 
   /** Yesterday's ID counts too, so that midnight ends no consent that was just given. */

@@ -15,7 +15,7 @@ import { isEtcdPod, judgeMembershipFlags, withMembershipFlags } from "../etcd/po
 import { observedUnit, withoutUnitSuffix } from "../files/readers";
 import { managers } from "../managers";
 import { intendedPod, type ObservedNode, type ServiceObservation, valueIn } from "../observation";
-import { containerFlag, containersIn } from "../pod";
+import { containerFlag, containersIn, controlPlaneComponents } from "../pod";
 import type { NodeStep } from "../steps";
 import { podWait } from "../steps/wait-for-pod";
 import type { WriteManifestStep } from "../steps/write-manifest";
@@ -54,9 +54,24 @@ export function planNode(
   const written = new Set<string>();
   const files = drifts.flatMap((drift) => planFile(controlPlane, declared, node, drift, limits, written));
   const services = planServices(declared, node, limits);
-  const steps = [...files, ...services, ...planPods(controlPlane, declared, node, written, services, limits)];
+  const runtime = services.filter((step) => "service" in step && runtimes.includes(withoutUnitSuffix(step.service)));
+  const late = runtime.length === 0 ? [] : files.filter((step) => needsRuntime(step, node));
+  const steps = [
+    ...files.filter((step) => !late.includes(step)),
+    ...runtime,
+    ...late,
+    ...services.filter((step) => !runtime.includes(step)),
+    ...planPods(controlPlane, declared, node, written, services, limits),
+  ];
   const probeWaits = steps.some(isAboutKubelet) ? forecastProbeWaits(controlPlane, declared, node, drifts) : [];
   return [...steps, ...probeWaits, ...enables];
+}
+
+/** Only the runtime's containers and images show which version a component had before it lost its manifest. */
+function needsRuntime(step: NodeStep, node: ObservedNode): boolean {
+  if (step.kind !== "writeManifest" || !controlPlaneComponents.includes(step.pod)) return false;
+  const file = manifestOf(node, step.pod);
+  return file === undefined || intendedPod(file.content) === undefined;
 }
 
 function planEnables(drifts: readonly NodeDrift[]): readonly NodeStep[] {

@@ -111,9 +111,10 @@ function observeMachine(world: World, name: string): Pick<ObservedNode, "equipme
   );
   const images = hasRuntime(world, name) ? { images: node.images.map((image) => image.name) } : {};
   const kubeletVersion = kubeletVersionOf(node);
-  const manifest = node.manifests["kube-apiserver.yaml"]?.content.kind ?? "empty";
   return {
-    ...(manifest === "empty" && { equipment: seen({ ...images, kubeletVersion }) }),
+    ...(node.manifests["kube-apiserver.yaml"]?.content.kind !== "pod" && {
+      equipment: seen({ ...images, kubeletVersion }),
+    }),
     registration:
       hasApi && isKubeletRunning(world, name)
         ? seen({ kind: "present", bootId: bootIdOf(node.bootCount), isMaster: true })

@@ -13,7 +13,8 @@ export function etcdDataVersion(node: string, observations: readonly NodeObserva
   const members = observations.flatMap((observation) =>
     observation.kind === "observed" ? (valueIn(observation.etcd) ?? []) : [],
   );
-  const statuses = members.flatMap(({ status }) => answered(status) ?? []);
+  // A member that still runs on deleted data is about to be replaced.
+  const statuses = members.flatMap(({ status, data }) => (data.isDeletedUnderProcess ? [] : (answered(status) ?? [])));
   const leaders = new Set(statuses.flatMap(({ leaderId }) => leaderId ?? []));
   const clusters = [...leaders].map(
     (leader) =>

@@ -3,7 +3,7 @@
 import { blamesIn } from "../../../causes/blame";
 import type { Consents } from "../../../core/consent";
 import type { Risk } from "../../../core/consent/risk";
-import { compareVersions, minorsAhead, newestOf } from "../../../core/version";
+import { compareVersions, minorsAhead, newestOf, parseVersion } from "../../../core/version";
 import { manifestFileName } from "../../../nodes/declaration";
 import { type VersionedImage, versionedImage, withTag } from "../../../nodes/image";
 import { imageSetting, type LastApplied, type LiveChange } from "../../../nodes/live-change";
@@ -69,20 +69,28 @@ export function findReversals(comparison: Comparison): readonly Reversal[] {
     });
 }
 
-export function riskOf({ place, change, from }: Reversal): Risk {
-  const { node, pod, declared } = change;
+export function riskOf({ place, change, from, isInferred }: Reversal): Risk {
+  const { node, pod, setting, declared } = change;
+  if (isInferred === true && setting === imageSetting) {
+    const tag = versionedImage(declared[0])?.tag ?? "";
+    return versionGuess(place, tag, `start the declared Kubernetes ${tag}, if the newer images were only pulled`);
+  }
   const facts = { pod, from, to: declared.join(), changedAt: manifestOf(place.node, pod)?.modifiedAtSeconds };
   return { kind: "revert-setting", where: node, facts, summary: `revert ${pod} from ${from}, although ${change.risk}` };
+}
+
+/** A pod that has started with a version shows the next one which to take, so one consent covers the whole cluster. */
+export function versionGuess({ family, pod }: PodContainer, value: string, summary: string): Risk {
+  return { kind: "guessed-setting", where: "", facts: { subject: family ?? pod, value }, summary };
 }
 
 /** An image version and the node on which it was observed. */
 export type SeenImage = VersionedImage & { readonly seenOn: string };
 
+type RelatedImage = SeenImage & { readonly at: PodContainer };
+
 /** Returns the same pod's versions on the other nodes. Falls back to the versions of the other Kubernetes components. */
-export function relatedImages(
-  place: PodContainer,
-  places: readonly PodContainer[],
-): readonly (SeenImage & { readonly at: PodContainer })[] {
+export function relatedImages(place: PodContainer, places: readonly PodContainer[]): readonly RelatedImage[] {
   const imagesOf = (others: readonly PodContainer[]) =>
     others.flatMap((at) => {
       const image = liveImage(at, places);
@@ -122,10 +130,10 @@ function versionReversal(place: PodContainer, comparison: Comparison): Reversal 
  * Returns the version that the container should run. The first of these rules that applies decides:
  * - If the container's live version is known, it is used.
  * - If another Kubernetes component on the node is newer than declared, its version is used.
- * - If related pods (see `relatedImages`) have a known version, their newest version is used, provided that it is newer than declared.
+ * - If the related pods (see `relatedImages`) are newer than declared, their newest version is used. For Kubernetes, all of them must be.
  *   For etcd, only the minor version of the member's data counts.
- * - If the node has the image of a newer minor version, it may have been upgraded, or the image may only have been pulled.
- * - Otherwise the last applied version is used.
+ * - If nothing else shows the node's version, and it has the image of a newer minor version, that is a guess: it may only have been pulled.
+ * - Without related pods, the last applied version is used.
  */
 function expectedImage(
   place: PodContainer,
@@ -139,33 +147,40 @@ function expectedImage(
   if (written !== undefined && !isOwnWrite && isBeingUpgraded(place, places)) return { ...written, seenOn };
   const own = liveImage(place, places);
   if (own !== undefined) return { ...own, seenOn };
-  const beside = newestOf(componentsBeside(place, place.pod, places).filter(({ isNewer }) => isNewer));
+  const components = componentsBeside(place, place.pod, places);
+  const beside = newestOf(components.filter(({ isNewer }) => isNewer));
   const asBeside = place.family === "kubernetes" && beside && withTag(declared, beside.tag);
   if (asBeside) return { ...asBeside, seenOn };
   const around = relatedImages(place, places);
-  if (around.length === 0) {
-    const version = appliedVersion(place, applied)?.join(".");
-    const image = version && withTag(declared, declared.tag.replace(/[0-9]+(\.[0-9]+)+/, version));
-    const pulled = newerPulledImage(place, image || declared);
-    if (pulled !== undefined) return { ...pulled, seenOn, isInferred: true };
-    return image ? { ...image, seenOn } : undefined;
+  const related = newestRelated(place, around, places);
+  if (related !== undefined) {
+    const image = related.at.pod === place.pod ? related : withTag(declared, related.tag);
+    return image && { ...image, seenOn: related.seenOn };
   }
-  const stored = place.family === "etcd" ? storedVersion(valueIn(place.node.etcd)) : undefined;
-  const fitting = around.filter(({ version }) => stored === undefined || minorsAhead(version, stored) === 0);
-  const newest = newestOf(fitting.filter(({ at, version }) => isNewerThanDeclared(at, version)));
-  if (newest !== undefined && isAwaitingUpgrade(place, newest.at, places)) return undefined;
-  if (newest === undefined || newest.at.pod === place.pod) return newest;
-  const image = withTag(declared, newest.tag);
-  return image && { ...image, seenOn: newest.seenOn };
+  const version = around.length === 0 ? appliedVersion(place, applied)?.join(".") : undefined;
+  const last = version ? withTag(declared, declared.tag.replace(/[0-9]+(\.[0-9]+)+/, version)) : undefined;
+  const pulled = components.length === 0 ? newerPulledImage(place, last ?? declared) : undefined;
+  return pulled ? { ...pulled, seenOn, isInferred: true } : last && { ...last, seenOn };
 }
 
-/** etcd needs no such search, because its data names its version. */
+function newestRelated(place: PodContainer, around: readonly RelatedImage[], places: readonly PodContainer[]) {
+  const stored = place.family === "etcd" ? storedVersion(valueIn(place.node.etcd)) : undefined;
+  const newer = around.filter(({ at, version }) => isNewerThanDeclared(at, version));
+  if (place.family === "kubernetes" && newer.length < around.length) return undefined;
+  const newest = newestOf(newer.filter(({ version }) => stored === undefined || minorsAhead(version, stored) === 0));
+  return newest === undefined || isAwaitingUpgrade(place, newest.at, places) ? undefined : newest;
+}
+
+/** Returns the node's image of the next minor version that its kubelet allows. etcd needs no such search: its data names its version. */
 function newerPulledImage({ node, pod, family }: PodContainer, known: VersionedImage): VersionedImage | undefined {
   if (family !== "kubernetes" || keptPod(node, pod) !== undefined) return undefined;
-  const images = (valueIn(node.equipment)?.images ?? []).flatMap((name) => versionedImage(name) ?? []);
-  return newestOf(
-    images.filter((own) => own.repository === known.repository && minorsAhead(own.version, known.version) > 0),
-  );
+  const { images = [], kubeletVersion = "" } = valueIn(node.equipment) ?? {};
+  const kubelet = parseVersion(kubeletVersion) ?? known.version;
+  const newer = images
+    .flatMap((name) => versionedImage(name) ?? [])
+    .filter(({ repository, version }) => repository === known.repository && minorsAhead(version, known.version) > 0)
+    .filter(({ version }) => minorsAhead(version, kubelet) >= 0);
+  return newestOf(newer.filter((own) => newer.every(({ version }) => minorsAhead(version, own.version) >= 0)));
 }
 
 /** Checks whether a node-by-node upgrade has not reached this node yet: its other components still run the declared version. */

@@ -11,7 +11,15 @@ import type { Objection } from "../change";
 import { hasLiveValue } from "./adopt";
 import { findDataSwitch } from "./data-switch";
 import { describeDowngrade, etcdDataVersion, storedVersion } from "./etcd-downgrade";
-import { type Comparison, isWorking, type Reversal, relatedImages, riskOf, subjectOf } from "./live-changes";
+import {
+  type Comparison,
+  isWorking,
+  type Reversal,
+  relatedImages,
+  riskOf,
+  subjectOf,
+  versionGuess,
+} from "./live-changes";
 import { isBeingUpgraded, keptPod, manifestPod, type PodContainer, peersOf } from "./live-pod";
 
 /** An objection to the declared manifest of a pod. */
@@ -79,14 +87,12 @@ function needFor(
     const summary = `start ${pod} with ${value}`;
     return { change, guess: { kind: "guessed-setting", where: node, facts: { subject: pod, value }, summary } };
   }
-  // A version is chosen for the whole cluster, so one consent covers all pods that get it.
   const value = versionedImage(live[0])?.tag ?? "";
-  const subject = { etcd: "etcd", kubernetes: "Kubernetes", other: pod }[place.family ?? "other"];
   const summary =
     place.family === "etcd"
       ? `finish the upgrade to etcd ${value}, which cannot be undone`
-      : `start ${subject} ${value}, which is an upgrade if it has not run yet`;
-  return { change, guess: { kind: "guessed-setting", where: "", facts: { subject, value }, summary } };
+      : `start Kubernetes ${value}, if the cluster was upgraded`;
+  return { change, guess: versionGuess(place, value, summary) };
 }
 
 /**

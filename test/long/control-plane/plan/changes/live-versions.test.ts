@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { openRisks } from "../../../../../src/core/consent/ids";
+import { chooseNextStep } from "../../../../../src/core/next-step";
 import { controlPlaneComponents } from "../../../../../src/nodes/pod";
 import { withNode } from "../../../../../src/simulator/world";
 import {
@@ -56,6 +57,9 @@ describe("a live version that is newer than the declared one", function () {
           const site = await Site.adopted(count);
           site.onEach(upgraded);
           site.inject(breakIt("cp-0", pod));
+          expect(chooseNextStep({ blockers: site.preview().blockers, findings: [], repair: "up" }).nextStep).to.equal(
+            "up",
+          );
           const { applied, failures } = await site.up();
           expect([writesOf(applied), failures]).to.deep.equal([[`cp-0 ${pod}`], []]);
           expect(site.live("cp-0", pod)).to.contain(pod === "etcd" ? newTags.etcd : newTags.kubernetes);
@@ -115,33 +119,47 @@ describe("a single node without manifests and containers, which has the images o
   this.timeout(120_000);
   const versionsOf = (site: Site) => controlPlaneComponents.map((pod) => /:(\S+)/.exec(site.live("cp-0", pod))?.[1]);
 
-  async function emptied(change) {
+  async function emptied(change, lose = removed) {
     const site = await Site.adopted(1);
     site.inject(change);
-    site.inject(...["etcd", ...controlPlaneComponents].map((pod) => removed("cp-0", pod)));
+    site.inject(...["etcd", ...controlPlaneComponents].map((pod) => lose("cp-0", pod)));
     site.world = withNode(site.world, "cp-0", { containers: [] });
     return site;
   }
+  const garbled = (node, pod) => ({
+    kind: "manifest-content",
+    node,
+    fileName: `${pod}.yaml`,
+    content: { kind: "not-yaml", reason: "bad" },
+  });
   const pulled = (tag) => ({
     kind: "images-pulled",
     node: "cp-0",
     images: controlPlaneComponents.map((pod) => `registry.k8s.io/${pod}:${tag}`),
   });
 
-  it("starts etcd, and then that version once the operator confirms it", async () => {
-    const site = await emptied(upgraded("cp-0"));
-    expect(writesOf((await site.up()).applied)).to.deep.equal(["cp-0 etcd"]);
-    site.accept(`start Kubernetes ${newTags.kubernetes}`);
-    expect((await site.up()).failures).to.deep.equal([]);
-    expect(versionsOf(site)).to.deep.equal(controlPlaneComponents.map(() => newTags.kubernetes));
-    site.updateDeclaration();
-    expect((await site.settles()).applied).to.deep.equal([]);
-  });
+  for (const [title, lose, faults] of [
+    ["the manifests are gone", removed, []],
+    ["the manifests are not YAML", garbled, []],
+    ["the runtime is stopped", removed, [{ kind: "service-stopped", node: "cp-0", service: "containerd" }]],
+  ])
+    it(`starts etcd, and then that version once the operator confirms it, if ${title}`, async () => {
+      const site = await emptied(upgraded("cp-0"), lose);
+      site.inject(...faults);
+      const { applied, plan } = await site.up();
+      expect(writesOf(applied)).to.deep.equal(["cp-0 etcd"]);
+      expect(chooseNextStep({ blockers: plan.blockers, findings: [] }).nextActions[0].kind).to.equal("accept");
+      site.accept(`start Kubernetes ${newTags.kubernetes}`);
+      expect((await site.up()).failures).to.deep.equal([]);
+      expect(versionsOf(site)).to.deep.equal(controlPlaneComponents.map(() => newTags.kubernetes));
+      site.updateDeclaration();
+      expect((await site.settles()).applied).to.deep.equal([]);
+    });
 
   it("keeps the declared version through a capture, and starts it with consent", async () => {
     const site = await emptied(pulled(newTags.kubernetes));
     site.updateDeclaration();
-    site.accept("revert");
+    site.accept("only pulled");
     await site.settles();
     expect(versionsOf(site)).to.deep.equal(controlPlaneComponents.map(() => oldTags.kubernetes));
   });

@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { clusterVersion } from "../../../../../src/etcd/world/versions";
+import { controlPlaneComponents } from "../../../../../src/nodes/pod";
 import { edited, newTags, oldTags, removed, Site, upgraded } from "../../../../control-plane/plan/changes/site";
 
 const apiServer = "kube-apiserver";
@@ -44,7 +45,7 @@ describe("an upgrade that has reached only some nodes", function () {
   it("is finished by the replacement of the last old member only with consent", async () => {
     const site = await upgradedOn("cp-0", "cp-1");
     site.inject({ kind: "etcd-data-lost", node: "cp-2", state: "empty" });
-    expect((await site.up()).applied.map(({ kind }) => kind)).not.to.contain("etcdRemoveMember");
+    expect((await site.up()).applied).to.deep.equal([]);
     expectOldEtcd(site);
     expect(site.preview().blockers.map(({ message }) => message)).to.contain(
       "node cp-2: refusing to write or start the declared etcd manifest: every working member runs etcd 3.6; cp-0 has 3.6.5-0",
@@ -75,6 +76,27 @@ describe("an upgrade that has reached only some nodes", function () {
   it("gives the upgraded node's API server the version of the components beside it", async () => {
     const site = await upgradedOn("cp-0");
     site.inject(removed("cp-0", apiServer));
+    await site.up();
+    expect(site.live("cp-0", apiServer)).to.contain(newTags.kubernetes);
+  });
+
+  it("does not give an API server the version that only one peer has", async () => {
+    const site = await upgradedOn();
+    site.inject(upgraded("cp-0"));
+    site.onEach(
+      (pod) => edited("cp-0", pod, newTags.kubernetes, oldTags.kubernetes),
+      ["kube-controller-manager", "kube-scheduler"],
+    );
+    site.inject(removed("cp-1", apiServer));
+    expect((await site.up()).failures).to.deep.equal([]);
+    expect(site.live("cp-1", apiServer)).to.contain(oldTags.kubernetes);
+  });
+
+  it("asks for the version of the only upgraded node if it loses all components", async () => {
+    const site = await upgradedOn("cp-0");
+    site.inject(...controlPlaneComponents.map((pod) => removed("cp-0", pod)));
+    expect((await site.up()).applied).to.deep.equal([]);
+    site.accept("if the cluster was upgraded");
     await site.up();
     expect(site.live("cp-0", apiServer)).to.contain(newTags.kubernetes);
   });
