@@ -16,7 +16,7 @@ import { diffFiles } from "../../../nodes/plan/file-drift";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { declareCredentials } from "../../discover/credentials";
 import { apiServer, isNewer, isWrittenByKubeadm, liveVersions, unknownVersions, type Versions } from "./file-versions";
-import { fileSettings, withFormer } from "./former";
+import { absentFile, fileSettings, withFormer } from "./former";
 import type { PodContainer } from "./live-pod";
 
 type AppliedFiles = LastApplied[string];
@@ -72,6 +72,10 @@ export function appliedVersions(
   return Object.fromEntries(new URLSearchParams(record?.[which]));
 }
 
+export function hasFileRecords(entries: AppliedFiles = {}): boolean {
+  return Object.keys(entries).some((key) => key.startsWith("/"));
+}
+
 /** A file that differs or was not observed keeps its previous record. */
 export function recordFiles(
   previous: AppliedFiles | undefined,
@@ -110,7 +114,9 @@ export function recordFiles(
     const holdsCredential = (text = ""): boolean => mayHoldCredential(path, text);
     const hasOwnCredential =
       holdsCredential(observedFile(node, path)?.text) && !holdsCredential("content" in file ? file.content : "");
-    records[path] = withFormer(earlier, {
+    // An outdated checkout lacks a file that was added since, so its absence is a former value too.
+    const before = earlier ?? (isNew && hasFileRecords(previous) ? absentFile : undefined);
+    records[path] = withFormer(before, {
       declared: entryDigest(file),
       settings: fileSettings(file),
       ...(!isPattern(path) &&

@@ -4,7 +4,7 @@ import { observedFile } from "../../../nodes/files/readers";
 import { entryDigest } from "../../../nodes/files/tree/checksums";
 import type { LastApplied } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
-import { isAsApplied, neverAppliedKey } from "../changes/applied-files";
+import { hasFileRecords, isAsApplied, neverAppliedKey } from "../changes/applied-files";
 import { isPodEdited } from "../changes/applied-pods";
 import { attributesGoBack, isFormerFile } from "../changes/former";
 import { manifestPod } from "../changes/live-pod";
@@ -30,8 +30,8 @@ export function isEdit(difference: Difference, applied: LastApplied | undefined)
   if (part === "attributes")
     return entry?.attributes === `${live?.owner} ${live?.mode}` && !attributesGoBack(entry, file);
   if (entry === undefined) {
-    const hasFiles = Object.keys(entries).some((key) => key.startsWith("/"));
-    return hasFiles && at.declared.files?.[subject] !== undefined && entries[neverAppliedKey]?.[subject] === undefined;
+    const isDeclared = at.declared.files?.[subject] !== undefined;
+    return hasFileRecords(entries) && isDeclared && entries[neverAppliedKey]?.[subject] === undefined;
   }
   // An edit that is still on trial has reached no other node, so going back from it is safe from any checkout.
   if (file === undefined || (isFormerFile(entry, file) && entry.isAhead === undefined)) return false;

@@ -482,6 +482,28 @@ describe("the differences from the declaration", function () {
     expect(site.preview().drifts).to.deep.equal([]);
   });
 
+  it("keeps a captured file that an outdated checkout lacks, and archives one that the first `up` had", async () => {
+    const site = await siteWithFiles();
+    const first = site.controlPlane;
+    const { kubeletDropIn } = kubeadmPaths;
+    const path = kubeletDropIn.replace("10-kubeadm", "20-proxy");
+    const text = "[Service]\nEnvironment=HTTPS_PROXY=http://127.0.0.1:3128\n";
+    site.inject({ kind: "file-written", node, path, text }, restart("kubelet"));
+    const observations = [observeNode(site.world, node, first)];
+    const history = { ...site.recorded, lastDeclared: first.nodes, backups: [] };
+    site.controlPlane = updateDeclaration(first, observations, history).declaration;
+    await site.settles();
+
+    site.controlPlane = first;
+    site.inject(typo);
+    await repairs(site);
+    expect([kindsOf(site), textOf(site, path)]).to.deep.equal([[`${path} working-change`], text]);
+
+    site.controlPlane = structuredClone(first);
+    delete site.controlPlane.nodes[node].files[kubeletDropIn];
+    expect(kindsOf(site)).to.contain(`${kubeletDropIn} edit`);
+  });
+
   it("suspects its own edit of a failure, and goes back from it without consent", async () => {
     const site = await Site.adopted(1);
     site.declarePassword(apiServer, "0ld-passw0rd");
