@@ -16,7 +16,7 @@ import { diffFiles } from "../../../nodes/plan/file-drift";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { declareCredentials } from "../../discover/credentials";
 import { apiServer, isNewer, isWrittenByKubeadm, liveVersions, unknownVersions, type Versions } from "./file-versions";
-import { absentFile, fileSettings, withFormer } from "./former";
+import { fileSettings, withFormer } from "./former";
 import type { PodContainer } from "./live-pod";
 
 type AppliedFiles = LastApplied[string];
@@ -114,9 +114,9 @@ export function recordFiles(
     const holdsCredential = (text = ""): boolean => mayHoldCredential(path, text);
     const hasOwnCredential =
       holdsCredential(observedFile(node, path)?.text) && !holdsCredential("content" in file ? file.content : "");
-    // An outdated checkout lacks a file that was added since, so its absence is a former value too.
-    const before = earlier ?? (isNew && hasFileRecords(previous) ? absentFile : undefined);
-    records[path] = withFormer(before, {
+    const isAdded = earlier === undefined ? isNew && hasFileRecords(previous) : earlier.isAdded !== undefined;
+    records[path] = withFormer(earlier, {
+      ...(isAdded && { isAdded: "true" }),
       declared: entryDigest(file),
       settings: fileSettings(file),
       ...(!isPattern(path) &&

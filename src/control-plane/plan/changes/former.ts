@@ -27,15 +27,10 @@ export function podSettings(pod: JsonObject): string {
   return joined(leavesOf(canonicalPod(pod)));
 }
 
-const absentLine = "(absent)";
-
-/** Stands for the entry of a file before it was declared. */
-export const absentFile: Entry = { settings: joined([absentLine]) };
-
 /** Returns a digest of each line or entry of a file. */
 export function fileSettings(file: FileDeclaration): string {
   if (file.kind === "shared") return joined(leavesOf(file.entries));
-  return joined(file.kind === "configuration" ? (file.content?.split("\n") ?? [absentLine]) : []);
+  return joined(file.kind === "configuration" ? (file.content?.split("\n") ?? ["(absent)"]) : []);
 }
 
 /** Returns what only one of two lists of digests has. */

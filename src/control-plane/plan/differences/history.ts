@@ -29,12 +29,14 @@ export function isEdit(difference: Difference, applied: LastApplied | undefined)
   const live = observedFile(at.node, subject);
   if (part === "attributes")
     return entry?.attributes === `${live?.owner} ${live?.mode}` && !attributesGoBack(entry, file);
-  if (entry === undefined) {
-    const isDeclared = at.declared.files?.[subject] !== undefined;
-    return hasFileRecords(entries) && isDeclared && entries[neverAppliedKey]?.[subject] === undefined;
-  }
+  const hasOwnEntry = at.declared.files?.[subject] !== undefined;
+  if (entry === undefined)
+    return hasFileRecords(entries) && hasOwnEntry && entries[neverAppliedKey]?.[subject] === undefined;
+  if (file === undefined) return false;
+  // An outdated checkout lacks the entry of a file that was added since. It would not have one with `absent: true`.
+  const goesBack = isFormerFile(entry, file) || (entry.isAdded !== undefined && !hasOwnEntry);
   // An edit that is still on trial has reached no other node, so going back from it is safe from any checkout.
-  if (file === undefined || (isFormerFile(entry, file) && entry.isAhead === undefined)) return false;
+  if (goesBack && entry.isAhead === undefined) return false;
   // Other programs write the rest of a hosts file.
   const isUnchanged = file.kind === "shared" || entry.live === undefined || isAsApplied(entry, at.node, subject);
   return isUnchanged && entry.declared !== entryDigest(file);

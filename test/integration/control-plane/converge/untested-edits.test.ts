@@ -177,12 +177,10 @@ describe("an edit that no check of up can test", function () {
 
   it("is recognized in a new file, and in its removal", async () => {
     const cluster = await applied();
-    const original = cluster.controlPlane;
     await expectStop(cluster.declare(dropIn, () => dropInEntry));
     expect(nodesWith(cluster, dropIn)).to.deep.equal(["cp-0"]);
     await cluster.accepting().repair();
-    cluster.controlPlane = original;
-    await expectStop(cluster);
+    await expectStop(cluster.declare(dropIn, () => ({ content: undefined, absent: true })));
     expect(nodesWith(cluster, dropIn)).to.deep.equal(["cp-1", "cp-2"]);
   });
 
