@@ -85,6 +85,7 @@ export const nodeOutages: readonly Outage[] = [
       systemctl restart containerd || true`,
     code: "runtime-configuration-broken",
     says: /containerd cannot load its configuration/,
+    keeps: "imports[0]",
     fix: following(/conf\.d\/extra\.toml/, "rm /etc/containerd/conf.d/extra.toml", "restart containerd"),
   },
   {

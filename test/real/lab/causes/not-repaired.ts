@@ -12,6 +12,7 @@ export const notRepaired: Readonly<Record<string, readonly string[]>> = {
     "a firewall that drops by default",
     "a loopback interface that is down",
     "a changed host name",
+    "exhausted inotify instances",
     // The proxy is in systemd's own environment, which every service of the host shares.
     "a kubelet behind a dead proxy",
   ],
