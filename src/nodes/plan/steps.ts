@@ -1,5 +1,5 @@
 // Plans the steps that bring one node in sync, in this order: archive stray files, write manifests, start services, wait for pods,
-// enable services.
+// enable services. A lost manifest of Kubernetes waits for the start of the runtime.
 
 import type { JsonObject } from "../../core/json";
 import { leaderElectedPods } from "../api/checks";
